@@ -17,6 +17,8 @@ import { readStaged } from '../activities/etcd/keys/staged.ts'
 import { openBundle } from '../audit/verify/bundle-read.ts'
 import { reportBuilder } from '../audit/report/build.ts'
 import { markdownReport } from '../audit/report/markdown.ts'
+import { listRecoveries } from '../audit/report/recoveries.ts'
+import type { Verification } from '../audit/record/store.ts'
 import { removeRuns } from '../audit/verify/retention.ts'
 import { seal } from '../audit/verify/seal.ts'
 import { openSealKey } from '../audit/verify/seal-key.ts'
@@ -118,6 +120,21 @@ test.each([
   // Only the recoveries from a survivor had a probe. Their approval alone took five seconds.
   expect(answer?.availability?.writes.longestGapMs ?? Infinity).toBeGreaterThan(5000)
   expect(ticket).not.toMatch(/unavailable never|none failed/)
+})
+
+test('a record that a release sealed without its steps is incomplete', async () => {
+  const bundle = await openBundle(file('635f835/recovery-from-snapshot.quorate-audit'))
+  const store = openSqliteStore(file('refilled.db'))
+  for await (const { content } of bundle.blobRows()) await store.putBlob(content as Uint8Array)
+  for await (const { text } of bundle.eventRows(bundle.run ?? '')) {
+    const { v: _v, seq: _seq, ...event } = JSON.parse(String(text))
+    if (event.action === undefined) await store.append([event])
+  }
+  await seal(store, bundle.run ?? '', openSealKey(file('seal.pem')))
+  const isIncomplete = ({ notes }: Verification) => notes.some(({ incomplete }) => incomplete)
+  expect([await verify(bundle), await verify(store)].map(isIncomplete)).toEqual([false, true])
+  expect((await listRecoveries(store, {})).recoveries).toMatchObject([{ incomplete: true, planned: null }])
+  await store.close()
 })
 
 test('a chat store contains its people, events and messages', () => {

@@ -6,7 +6,6 @@ import { catalogue } from '../activities/catalogue.ts'
 import { proxyOption } from './settings/temporal-proxy.ts'
 import { allowedAddresses } from '../activities/common/http/allowed.ts'
 import { createEnvironment } from '../activities/environment.ts'
-import { readRecovery } from '../audit/report/build.ts'
 import { unmatchedTerms } from '../dsl/policy/unmatched.ts'
 import { policyWarnings } from '../dsl/policy/policy-warnings.ts'
 import { packageVersion } from '../activities/common/package-root.ts'
@@ -22,8 +21,9 @@ import { startCollecting } from './record/collecting.ts'
 import type { Configuration, TemporalSettings, WorkerVariables } from './settings/configuration.ts'
 import { keepContinuousBackups } from './steps/continuous-backup.ts'
 import { Followers } from './steps/followers.ts'
-import { ownLocks } from './locks/holder.ts'
+import { openLock, ownLocks } from './locks/holder.ts'
 import { loadInventory } from './inventory/inventory.ts'
+import { keepDroppingOutdated } from './inventory/drop-outdated.ts'
 import { shareInventory } from './inventory/shared.ts'
 import { learnChannels, learnInventory } from './settings/known-secrets.ts'
 import { LockLeases } from './locks/marks.ts'
@@ -47,6 +47,7 @@ import { createStopping } from './stopping.ts'
 import type { Watching } from './monitoring/watching.ts'
 import { workflowTime } from './settings/workflow-time.ts'
 import { messageOf } from '../dsl/util/text.ts'
+import { readOwnRecovery } from './record/own-recovery.ts'
 import { recordedRuns } from './record/recorded-runs.ts'
 import type { WorkerParts } from './parts.ts'
 
@@ -194,7 +195,7 @@ async function serve(
         ...(watching ? [watching.steps] : []),
         ...silences.map(({ hook }) => hook),
       ],
-      recovery: async (key) => readRecovery(await archive(), key),
+      recovery: async (key) => readOwnRecovery(client, await archive(), key),
     }),
     // After this timeout, the runs of a killed worker move to another worker.
     stickyQueueScheduleToStartTimeout: '2s',
@@ -207,6 +208,8 @@ async function serve(
   await watching?.polling(parts, archive)
   const collecting = startCollecting(configuration, parts, record, (row) => logRunEnd(row, log))
   const keepers = [followers, marks.keep(), ...silences.map((one) => one.keep()), keepCatalogue(parts)]
+  const isLocked = async (cluster: string) => (await openLock(client, { cluster })) !== undefined
+  keepers.push(keepDroppingOutdated({ inventory: configuration.inventory, archive, say, isLocked }))
   if (configuration.continuousBackup)
     keepers.push(keepContinuousBackups(parts, (name) => followers.has(name)))
   const ended = runThenClose(worker, [...keepers, environment, collecting, record, connection])

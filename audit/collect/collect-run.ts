@@ -4,7 +4,8 @@ import type { Client } from '@temporalio/client'
 import type { NewEvent } from '../record/event.ts'
 import { programText, runBegan, evidenceEvent, eventHeader } from '../record/from-run.ts'
 import type { Store } from '../record/store.ts'
-import { type FetchedRun, fetchRun } from './fetch-run.ts'
+import { missingStepFinder } from '../verify/missing-steps.ts'
+import { type FetchedRun, fetchRun, timeOf } from './fetch-run.ts'
 import { historyJson } from './history-json.ts'
 import { type ReadHistory, readHistory } from './read-history.ts'
 
@@ -33,15 +34,46 @@ export async function collectRun(
   const { evidence, status, ended } = history
   const began = await beginning(store, run, history)
   const executions = await copyHistories(store, run, redactor)
+  const missing = await readMissingSteps(store, run)
   const atEnd = { run: run.key, workflow, at: iso(ended.endedMs) }
   const events: readonly NewEvent[] = [
     began,
     ...evidence.map((entry) => evidenceEvent({ id: workflow, key: run.key }, entry)),
-    { ...atEnd, id: 'history.copied', name: 'history.copied', data: { status, executions } },
+    ...(missing.length > 0 ? [incompleteEvent(run, missing.length, atEnd.at)] : []),
+    { ...atEnd, id: 'history.copied', name: 'history.copied', data: { status, executions, compared: true } },
     { ...atEnd, id: 'run.ended', name: 'run.ended', data: ended },
   ]
   await store.append(events.map((event) => redactor.json(event)))
 }
+
+/**
+ * Marks an active run as incomplete if the audit log lacks steps that have succeeded. Its start is not copied from the
+ * history, because that could admit the run. Throws `StoreError` and Temporal client errors.
+ */
+export async function markIfIncomplete(client: Client, store: Store, workflow: string, runId: string) {
+  const run = await fetchRun(client, workflow, runId)
+  // A step that failed during an outage of the audit log is recorded when it is retried.
+  const missing = (await readMissingSteps(store, run)).filter(({ status }) => status === 'done')
+  const [first] = run.executions[0]?.events ?? []
+  // If the run has no other events, this one's time is listed as its start.
+  if (first && missing.length > 0)
+    await store.append([incompleteEvent(run, missing.length, iso(timeOf(first)))])
+}
+
+/** The history must be fetched first, so that the events of all its steps have been written. */
+async function readMissingSteps(store: Store, { key, executions }: FetchedRun) {
+  const finder = missingStepFinder()
+  for await (const { event } of store.events(key)) finder.add(event)
+  return executions.flatMap(({ runId, events }) =>
+    finder.missingFrom({ runId, history: historyJson({ events: [...events] }) }),
+  )
+}
+
+const incompleteEvent = ({ workflow, key }: FetchedRun, missing: number, at: string): NewEvent => ({
+  ...eventHeader({ id: workflow, key }, 'record.incomplete', at),
+  name: 'record.incomplete',
+  data: { missing },
+})
 
 async function beginning(
   store: Store,

@@ -17,6 +17,9 @@ import {
 import type { Archive } from '../record/archive.ts'
 import type { AuditEvent, EventName } from '../record/event.ts'
 import { openSqliteStore } from '../record/sqlite.ts'
+import type { Store } from '../record/store.ts'
+import { seal } from '../verify/seal.ts'
+import { openSealKey } from '../verify/seal-key.ts'
 import { createCollector } from './collector.ts'
 import { checkRetention } from './retention.ts'
 
@@ -43,8 +46,8 @@ beforeEach(async () => {
 
 const where = () => ({ client: world.env.client, namespace: 'default', taskQueue: world.taskQueue, store })
 
-const collectorOf = (seal = (run: string): Promise<void> => Promise.resolve(void sealed.push(run))) =>
-  createCollector({ ...where(), seal, clean: secrets })
+const collectorOf = (sealing = (run: string): Promise<void> => Promise.resolve(void sealed.push(run))) =>
+  createCollector({ ...where(), seal: sealing, clean: secrets })
 
 /** Waits until the run is collected. Temporal lists closed runs only after a delay. */
 async function collected(workflow: string): Promise<void> {
@@ -77,9 +80,12 @@ test('a finished run is recorded from its history, with the person and the outpu
   const events = await eventsOf(run)
   expect(events.map(({ name, seq }) => [seq, name])).toEqual([
     [1, 'run.began'],
-    [2, 'history.copied'],
-    [3, 'run.ended'],
+    [2, 'record.incomplete'],
+    [3, 'history.copied'],
+    [4, 'run.ended'],
   ])
+  // The simulated actions record nothing.
+  expect(only(events, 'record.incomplete')[0]?.data).toEqual({ missing: 2 })
   const [began] = only(events, 'run.began')
   expect(began?.data).toMatchObject({
     runbook: 'well',
@@ -152,6 +158,7 @@ describe('a run with another outcome', () => {
       'run.began',
       'person.asked',
       'person.decided',
+      'record.incomplete',
       'history.copied',
       'run.ended',
     ])
@@ -213,6 +220,27 @@ test('a run that cannot be recorded delays no other and is retried', async () =>
   away = false
   await collector.pass()
   expect(sealed).toContain(first.firstExecutionRunId)
+})
+
+test('a collector starts over when the audit log loses a run that it had sealed', async () => {
+  world.offer(program('lost', [uses('a', 'do')]))
+  const handle = await world.start('lost')
+  await handle.result()
+  const key = openSealKey(join(directory, 'seal.pem'))
+  const current: Store = {
+    ...store,
+    append: (events) => store.append(events),
+    putBlob: (content) => store.putBlob(content),
+    events: (run) => store.events(run),
+    checkpoints: (run) => store.checkpoints(run),
+  }
+  const sealing = async (run: string) => void (await seal(store, run, key))
+  const collector = createCollector({ ...where(), store: current, seal: sealing, clean: secrets })
+  const isAdded = async () => (await collector.pass()).runs.includes(handle.workflowId)
+  await until('the run to be added', isAdded)
+  store = openSqliteStore(join(directory, 'restored.db'))
+  await until('the run to be added again', isAdded)
+  expect(only(await eventsOf(handle.firstExecutionRunId), 'run.ended')).toHaveLength(1)
 })
 
 test('a warning names a run that Temporal will delete before it is on record', async () => {

@@ -96,7 +96,9 @@ export interface EventData {
       readonly events: number
       readonly blob: string
     }[]
+    readonly compared?: true
   }
+  readonly 'record.incomplete': { readonly missing: number }
   readonly 'record.bypassed': {
     readonly reason: string
     readonly failure: string

@@ -210,7 +210,13 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
     data: {
       status: 'the final status in Temporal',
       executions: 'for each execution, oldest first: `runId`, `events` (event count), `blob` (gzipped JSON)',
+      compared:
+        '`true` if the recorded steps were compared with the history. `record.incomplete` precedes this event if any were missing',
     },
+  },
+  'record.incomplete': {
+    when: 'The run’s Temporal history has steps that the audit log lacks, for example because the log was restored from a backup.',
+    data: { missing: 'the number of steps that were missing when this was first noticed' },
   },
   'record.bypassed': {
     when: 'Changes were allowed even though the audit log could not be written. The events that were buffered in memory follow.',

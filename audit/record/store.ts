@@ -156,6 +156,8 @@ export interface VerificationFinding {
   readonly seq?: number
   /** The checkpoint's sequence number. */
   readonly checkpoint?: number
+  /** Set in the note on a run whose Temporal history has steps that the audit log lacks. */
+  readonly incomplete?: true
   /** A description of the problem, as a full sentence. */
   readonly message: string
 }

@@ -5,7 +5,8 @@ import { lossWording, lostWindow, type Recovery, wordingText } from '../../views
 import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, RunBegan } from '../record/event.ts'
 import { compact, entriesOf } from './lines.ts'
-import type { RunSummaryFacts, StepReport } from './model.ts'
+import type { Report, RunSummaryFacts, StepReport } from './model.ts'
+import { unknownIfIncomplete } from './words.ts'
 
 /** The facts about the run as a whole. The report builder fills them in, event by event. */
 export interface RunFacts {
@@ -22,7 +23,7 @@ export function answerOf(
   { run, workflow, began, latest, firstMs, lastMs }: RunFacts,
   steps: readonly StepReport[],
   availability: Availability | undefined,
-  recovery: Recovery | undefined,
+  { recovery, incomplete }: Pick<Report, 'recovery' | 'incomplete'>,
 ): RunSummaryFacts {
   const { 'run.admitted': admission, 'run.ended': ended } = latest
   // If a user confirmed the request, that user is the requester.
@@ -39,7 +40,11 @@ export function answerOf(
     outcome: ended?.outcome ?? 'open',
     message: ended?.message ?? '',
     outputs: ended?.outputs,
-    lost: [...(recovery ? lostInRecovery(recovery) : lostOutputs(ended?.outputs)), ...lostInSteps(steps)],
+    lost: [
+      ...(incomplete ? [unknownIfIncomplete] : []),
+      ...(recovery ? lostInRecovery(recovery) : lostOutputs(ended?.outputs)),
+      ...lostInSteps(steps),
+    ],
     availability,
     cancelAsked: 'run.cancelAsked' in latest,
     plan: latest['run.planned']?.plan,

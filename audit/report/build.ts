@@ -2,6 +2,7 @@ import { availabilityIn } from '../../views/availability.ts'
 import type { Recovery } from '../../views/recovery.ts'
 import type { AuditEvent, DecisionChecked } from '../record/event.ts'
 import type { Store, Verification } from '../record/store.ts'
+import { type Incomplete, missingStepFinder } from '../verify/missing-steps.ts'
 import { answerOf, type RunFacts } from './answer.ts'
 import { attemptsCollector, type Limits, momentOf, selectSteps } from './attempts.ts'
 import { commandLine, commandText, compact } from './lines.ts'
@@ -21,18 +22,22 @@ export const summaryOnly: Limits = { steps: 0, calls: 0 }
 
 /** Returns the report on a run, or undefined if the store has no events for it. Throws `StoreError`. */
 export async function readReport(
-  store: Pick<Store, 'events'>,
+  store: Pick<Store, 'events' | 'blob'>,
   run: string,
   options: { readonly verification?: Verification | undefined; readonly limits?: Limits } = {},
 ): Promise<Report | undefined> {
   const builder = reportBuilder(options.limits)
-  for await (const { event } of store.events(run)) builder.add(event)
-  return builder.report(options.verification)
+  const finder = missingStepFinder()
+  for await (const { event } of store.events(run)) {
+    builder.add(event)
+    finder.add(event)
+  }
+  return builder.report(options.verification, await finder.incomplete((digest) => store.blob(digest)))
 }
 
-/** Returns the recovery metrics so far, or undefined if the run is not a recovery. Throws `StoreError`. */
+/** Returns the recovery metrics so far, or undefined if the run is not a recovery or is incomplete. Throws `StoreError`. */
 export const readRecovery = async (
-  store: Pick<Store, 'events'>,
+  store: Pick<Store, 'events' | 'blob'>,
   run: string,
 ): Promise<Recovery | undefined> => (await readReport(store, run, { limits: summaryOnly }))?.recovery
 
@@ -105,7 +110,7 @@ export function reportBuilder(limits: Limits = everything) {
   return {
     add,
     /** Returns undefined when no event was added. */
-    report(verification?: Verification): Report | undefined {
+    report(verification?: Verification, incomplete?: Incomplete): Report | undefined {
       if (facts === undefined) return undefined
       const { latest } = facts
       const { 'run.admitted': admission, 'run.ended': ended, 'run.measured': soFar } = latest
@@ -114,15 +119,23 @@ export function reportBuilder(limits: Limits = everything) {
       // In a run admitted by a policy rule, the executor relied only on the decisions that a worker checked.
       const decisions = people.all(admission?.rule === undefined ? undefined : checked)
       const measured = availabilityIn({ availability: ended?.availability ?? soFar?.availability })
-      const change = cluster.change()
+      const change = incomplete ? undefined : cluster.change()
+      const troubles = troublesOf(all, decisions, ended?.outcome)
       const recovery =
-        ended?.outcome === 'planned' ? undefined : recovering.recovery(nowText(change), measured)
+        incomplete || ended?.outcome === 'planned'
+          ? undefined
+          : recovering.recovery(nowText(change), measured)
       return {
         v: 1,
-        answer: answerOf(facts, all, recovery && measured ? withOutage(measured) : measured, recovery),
+        answer: answerOf(facts, all, recovery && measured ? withOutage(measured) : measured, {
+          recovery,
+          incomplete,
+        }),
+        incomplete,
         recovery,
         incident: incident.times(),
-        troubles: troublesOf(all, decisions, ended?.outcome),
+        // The failure that ended the run may be among the missing steps.
+        troubles: incomplete ? troubles.map((one) => ({ ...one, last: false })) : troubles,
         steps,
         stepsLeftOut: all.length - steps.length,
         decisions,
@@ -133,7 +146,7 @@ export function reportBuilder(limits: Limits = everything) {
         bypassed,
         repeated,
         history: latest['history.copied'],
-        counts: { events, ...attempts.counts },
+        counts: { events, ...(incomplete ? { commands: null, etcdCalls: null } : attempts.counts) },
         verification,
       }
     },

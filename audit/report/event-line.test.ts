@@ -146,6 +146,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     },
     `Temporal's history was copied: FAILED, 42 events in 2 executions`,
   ],
+  ['record.incomplete', { missing: 2 }, "the audit log lacks 2 steps that Temporal's history has"],
   [
     'record.bypassed',
     { reason: 'the fire first', failure: 'the disk is full', held: 1 },

@@ -101,6 +101,8 @@ function sentence(event: AuditEvent): string {
       const events = executions.reduce((sum, one) => sum + one.events, 0)
       return `Temporal's history was copied: ${status}, ${counted(events, 'event')} in ${counted(executions.length, 'execution')}`
     }
+    case 'record.incomplete':
+      return `the audit log lacks ${counted(event.data.missing, 'step')} that Temporal's history has`
     case 'record.bypassed':
       return `continued without the audit log (${event.data.reason}), because ${event.data.failure}; ${counted(event.data.held, 'event')} buffered in memory`
   }

@@ -9,6 +9,8 @@ import { readRecovery } from './build.ts'
 export interface ListedRun extends RunRow {
   /** Whether the run has been tampered with. Absent if the list has too many events to verify at once. */
   readonly changed?: boolean
+  /** Set if the audit log lacks steps of the run. */
+  readonly incomplete?: true
   readonly recovery?: Recovery | undefined
 }
 
@@ -32,9 +34,14 @@ export async function examineRuns(
   for (const row of rows) {
     const fits = row.events <= left
     if (fits) left -= row.events
+    const verified = fits ? await verifyRun(store, row.run, options) : undefined
+    const isIncomplete = verified
+      ? verified.notes.some(({ incomplete }) => incomplete)
+      : (await store.eventsNamed(row.run, ['record.incomplete'])).length > 0
     listed.push({
       ...row,
-      ...(fits && { changed: !(await verifyRun(store, row.run, options)).ok }),
+      ...(verified && { changed: !verified.ok }),
+      ...(isIncomplete && { incomplete: true }),
       ...(mayRecover(row) && { recovery: await readRecovery(store, row.run) }),
     })
   }

@@ -6,6 +6,7 @@ import type { Recovery } from '../../views/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, Output, RunAdmitted, RunBegan, RunOutcome } from '../record/event.ts'
 import type { Verification } from '../record/store.ts'
+import type { Incomplete } from '../verify/missing-steps.ts'
 
 /**
  * A report as plain JSON, built only from a run's events. Times are in milliseconds since the Unix epoch, according to
@@ -14,6 +15,8 @@ import type { Verification } from '../record/store.ts'
 export interface Report {
   readonly v: 1
   readonly answer: RunSummaryFacts
+  /** Set if the audit log lacks steps. The report then has no `recovery` or `cluster`, and its lists are partial. */
+  readonly incomplete?: Incomplete | undefined
   /** Set if the run found that the cluster had lost quorum. */
   readonly recovery?: Recovery | undefined
   /** Set for an incident. */
@@ -36,7 +39,12 @@ export interface Report {
   readonly repeated: readonly Repeated[]
   /** Temporal's own history, if it was copied to the audit log. */
   readonly history?: EventData['history.copied'] | undefined
-  readonly counts: { readonly events: number; readonly commands: number; readonly etcdCalls: number }
+  /** Null means unknown, because the record is incomplete. */
+  readonly counts: {
+    readonly events: number
+    readonly commands: number | null
+    readonly etcdCalls: number | null
+  }
   readonly verification?: Verification | undefined
 }
 

@@ -2,7 +2,7 @@ import { assuranceOf, identityText } from '../../dsl/policy/person.ts'
 import type { DecisionEntry, EvidenceEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { AuditEvent, DecisionChecked } from '../record/event.ts'
 import { momentOf, type Open } from './attempts.ts'
-import type { AnswerOfPerson, DecisionReport } from './model.ts'
+import type { AnswerOfPerson, DecisionReport, Report } from './model.ts'
 import { isRecord } from '../../dsl/util/json.ts'
 
 type Question = Open<DecisionReport> & { answers: AnswerOfPerson[] }
@@ -77,6 +77,10 @@ const isEntry = (entry: unknown): entry is EvidenceEntry =>
 
 export const acceptedAnswers = (decisions: readonly DecisionReport[]): readonly AnswerOfPerson[] =>
   decisions.flatMap(({ answers }) => answers).filter(({ accepted }) => accepted)
+
+/** Missing decisions are copied from Temporal's history only when the run has finished. */
+export const mayLackDecisions = ({ incomplete, history }: Report): boolean =>
+  incomplete !== undefined && history === undefined
 
 export function approversOf(decisions: readonly DecisionReport[]): readonly string[] {
   const approvals = acceptedAnswers(decisions).filter(({ decision }) => decision === 'approve')

@@ -6,6 +6,7 @@ import { readReport, summaryOnly } from './build.ts'
 import { mayRecover } from './listed.ts'
 import type { Archive } from '../record/archive.ts'
 import { approversOf } from './people.ts'
+import { unknownIfIncomplete } from './words.ts'
 
 /**
  * A recovery or a planned restore in a list. Times are in UTC. `null` means unknown; in `lostFrom` and `lostUntil` it
@@ -35,28 +36,32 @@ export async function listRecoveries(store: Archive, query: RunQuery) {
   }
 }
 
-async function readRow(store: Store, { run, workflow, beganMs, began, requester }: RunRow) {
+async function readRow(store: Store, row: RunRow) {
+  const { run, workflow, beganMs, began, requester } = row
   const report = await readReport(store, run, { limits: summaryOnly })
-  if (report?.recovery === undefined) return undefined
-  const { recovery, answer, decisions } = report
-  const { leastMs = null, mostMs = null } = outageBounds(recovery)
-  const { fromMs, untilMs } = lostWindow(recovery) ?? {}
+  if (report === undefined) return undefined
+  const { recovery, incomplete, answer, decisions } = report
+  // The missing steps may have restored data, so every run that was able to is listed.
+  if (recovery === undefined && !(incomplete && mayRecover(row))) return undefined
+  const { leastMs = null, mostMs = null } = recovery ? outageBounds(recovery) : {}
+  const { fromMs, untilMs } = (recovery && lostWindow(recovery)) ?? {}
   return {
     run,
     workflow,
     began: isoTime(beganMs),
     cluster: began?.cluster ?? '',
-    planned: recovery.planned === true,
-    cause: causeText(recovery),
+    planned: recovery ? recovery.planned === true : null,
+    cause: recovery ? causeText(recovery) : unknownIfIncomplete,
     requester: identityText(requester ?? began ?? { by: '' }),
     approvers: approversOf(decisions),
-    outage: outageText(recovery),
+    outage: recovery ? outageText(recovery) : unknownIfIncomplete,
     outageLeastMs: leastMs,
     outageMostMs: mostMs,
-    lost: lossText(recovery.source),
+    lost: recovery ? lossText(recovery.source) : unknownIfIncomplete,
     lostFrom: fromMs === undefined ? null : isoTime(fromMs),
     lostUntil: untilMs === undefined ? null : isoTime(untilMs),
     outcome: answer.outcome,
+    incomplete: incomplete !== undefined,
   }
 }
 
@@ -81,6 +86,7 @@ const columns = [
   'outcome',
   'workflow',
   'run',
+  'incomplete',
 ] as const
 
 /** Formats the rows as RFC 4180 CSV. Without the byte order mark, Excel does not detect UTF-8. */

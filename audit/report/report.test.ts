@@ -395,6 +395,7 @@ test('readReport adds the verification', async () => {
     async *events() {
       for (const event of replacedMember()) yield { event, text: '', hash: '' }
     },
+    blob: async () => undefined,
   }
   const verification = { ok: true, events: 1, checkpoints: 1, signers: [], anchored: 0, wrong: [], notes: [] }
   const report = await readReport(store, 'run-0001', { verification })

@@ -29,6 +29,7 @@ import { hasNewId } from './cluster.ts'
 import { marginBlocks, timelineBlocks } from './html-pictures.ts'
 import { compact, entriesOf, memberText } from './lines.ts'
 import type { Report, Trouble } from './model.ts'
+import { mayLackDecisions } from './people.ts'
 import { stepBlocks } from './step-section.ts'
 import { originOf, summaryBlocks } from './summary-section.ts'
 import { counted } from './times.ts'
@@ -43,6 +44,7 @@ export function reportSections(report: Report, { brief = false } = {}): readonly
     { id: 'request', title: 'Summary', blocks: summaryBlocks(report) },
     { id: 'failed', title: failed, blocks: limited(report.troubles, 20, (first) => first.map(failureBlock)) },
     { id: 'cautions', title: 'Caveats', blocks: cautionBlocks(report) },
+    { id: 'missing', title: 'Steps missing from the audit log', blocks: missingBlocks(report) },
     { id: 'timeline', title: 'Timeline', blocks: timelineBlocks(report), drawn: true },
     { id: 'margin', title: 'Failure tolerance over time', blocks: marginBlocks(report) },
     { id: 'decisions', title: 'Decisions', blocks: decisionBlocks(report) },
@@ -105,10 +107,22 @@ function cautionBlocks(report: Report): Blocks {
   return [cautions.length > 0 && box('warn', ...limited(cautions, 20, (first) => [list(first)]))]
 }
 
-const decisionBlocks = ({ decisions }: Report): Blocks =>
-  decisions.length === 0
-    ? [paragraph(own('No decisions were requested or made.'))]
-    : limited(decisions, 200, (first) => first.flatMap(questionBlocks))
+function decisionBlocks(report: Report): Blocks {
+  const listed = limited(report.decisions, 200, (first) => first.flatMap(questionBlocks))
+  if (mayLackDecisions(report))
+    return [note(own('Decisions may be missing until the run finishes.')), ...listed]
+  return report.decisions.length === 0 ? [paragraph(own('No decisions were requested or made.'))] : listed
+}
+
+const missingBlocks = ({ incomplete }: Report): Blocks =>
+  limited(incomplete?.steps ?? [], 200, (first) => [
+    list(
+      first.map(({ step, action, summary, status }) => [
+        summary ?? code(step),
+        aside(summary && code(step), action, phrase`${own(status)} according to Temporal`),
+      ]),
+    ),
+  ])
 
 function questionBlocks(decision: Report['decisions'][number]): Blocks {
   const { step, summary, what, message: text, roles, people, allows, askedMs, answers, unanswered } = decision

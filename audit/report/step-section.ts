@@ -32,14 +32,13 @@ import { stepMs, succeeded } from './attempts.ts'
  * each.
  */
 export function stepBlocks({ steps, stepsLeftOut, counts }: Report, brief: boolean): Blocks {
-  const total = [
-    counted(steps.length + stepsLeftOut, 'step'),
-    counted(counts.commands, 'command'),
-    counted(counts.etcdCalls, 'etcd call'),
-    `${counted(counts.events, 'event')} recorded`,
-  ]
+  const { commands, etcdCalls, events } = counts
+  const totals =
+    commands === null || etcdCalls === null
+      ? 'The record is incomplete, so the numbers of steps, commands and etcd calls are unknown;'
+      : `${counted(steps.length + stepsLeftOut, 'step')}, ${counted(commands, 'command')}, ${counted(etcdCalls, 'etcd call')},`
   return [
-    note(own(`${total.join(', ')}.`)),
+    note(own(`${totals} ${counted(events, 'event')} recorded.`)),
     ...(brief ? briefBlocks(steps) : steps.map(stepBlock)),
     leftOut(stepsLeftOut, 'step'),
   ]

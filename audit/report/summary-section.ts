@@ -8,6 +8,7 @@ import {
   wordingText,
   recoveryHeadline,
 } from '../../views/recovery.ts'
+import { incompleteText } from '../verify/missing-steps.ts'
 import { nowText } from './cluster.ts'
 import {
   aside,
@@ -28,8 +29,8 @@ import {
 import { incidentFacts } from './incident.ts'
 import type { AnswerOfPerson, Report } from './model.ts'
 import { lasted } from './times.ts'
-import { gapText, outcomeLabel, verificationLabel } from './words.ts'
-import { acceptedAnswers, approversOf } from './people.ts'
+import { gapText, outcomeLabel, unknownIfIncomplete, verificationLabel } from './words.ts'
+import { acceptedAnswers, approversOf, mayLackDecisions } from './people.ts'
 
 /** Builds the first screen of a report, which doubles as a one-page summary for a ticket. */
 export function summaryBlocks(report: Report): Blocks {
@@ -37,6 +38,7 @@ export function summaryBlocks(report: Report): Blocks {
   const { by, reason, runbook, title, workflow, cluster, startedMs, endedMs, outcome, availability } = answer
   const duration = own(lasted(endedMs - startedMs))
   return [
+    report.incomplete && box('warn', paragraph([own(incompleteText(report.incomplete)), consequence])),
     report.recovery && paragraph([own(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
     paragraph(
       [
@@ -65,6 +67,10 @@ export function summaryBlocks(report: Report): Blocks {
   ]
 }
 
+const consequence = own(
+  ' What the run changed or lost is unknown. Its request, decisions and outcome may come from Temporal’s history alone.',
+)
+
 function approvedBy({ decisions }: Report): Text {
   const approvers = approversOf(decisions)
   return approvers.length > 0 && phrase` Approved by ${approvers.slice(0, 5).join(', ')}.`
@@ -83,7 +89,8 @@ function admissionText({ admission }: Report['answer']): Text {
   return rule !== undefined && [phrase`under the rule “${rule}”`, request]
 }
 
-function factsOf({ answer, cluster, recovery, incident }: Report): readonly (readonly [string, Text])[] {
+function factsOf(report: Report): readonly (readonly [string, Text])[] {
+  const { answer, cluster, recovery, incident, incomplete } = report
   if (incident) return incidentFacts(incident, answer)
   if ([answer.cluster, answer.availability, cluster, recovery].every((one) => one === undefined))
     return [['Losses', items(answer.lost)]]
@@ -91,7 +98,7 @@ function factsOf({ answer, cluster, recovery, incident }: Report): readonly (rea
     return [
       ['Losses', items(answer.lost) || own('none recorded')],
       ['Longest write gap', gapText(answer)],
-      ['Cluster now', nowText(cluster)],
+      ['Cluster now', incomplete ? own(unknownIfIncomplete) : nowText(cluster)],
     ]
   return [
     ...recoveryFacts(recovery).map(([name, wording]) => [name, wordingIn(wording)] as const),
@@ -104,8 +111,10 @@ const wordingIn = (wording: Wording): Text =>
 
 const mostDecisions = 5
 
-function decided({ decisions }: Report): Text {
-  const answers = decisions.flatMap(({ summary, answers: all }) => all.map((one) => ({ summary, ...one })))
+function decided(report: Report): Text {
+  const answers = report.decisions.flatMap(({ summary, answers: all }) =>
+    all.map((one) => ({ summary, ...one })),
+  )
   const accepted = answers.filter((one) => one.accepted)
   const [more, refused] = [accepted.length - mostDecisions, answers.length - accepted.length]
   return (
@@ -121,7 +130,7 @@ function decided({ decisions }: Report): Text {
         ]),
       ...(more > 0 ? [phrase`${more} more under “Decisions”`] : []),
       ...(refused > 0 ? [phrase`${refused} refused, see “Decisions”`] : []),
-    ]) || own('none')
+    ]) || own(mayLackDecisions(report) ? unknownIfIncomplete : 'none')
   )
 }
 

@@ -55,6 +55,8 @@ export const badge = ({ sign, word, tone }: Label): Markup =>
 export const callLabel = ({ status }: Call, succeeded: boolean): Label =>
   succeeded && status === 'failed' ? { sign: '·', word: 'negative result', tone: '' } : statuses[status]
 
+export const unknownIfIncomplete = 'unknown: the record is incomplete'
+
 export function gapText({ availability }: RunSummaryFacts): string {
   if (availability === undefined) return 'not measured'
   const { writes, stopped } = availability
@@ -67,13 +69,15 @@ export function gapText({ availability }: RunSummaryFacts): string {
 
 export function verificationLabel(verification: Verification | undefined): Label {
   if (verification === undefined) return { sign: '?', word: 'not verified', tone: 'warn' }
-  const { ok, events, checkpoints, wrong, signers } = verification
+  const { ok, events, checkpoints, wrong, notes, signers } = verification
   if (!ok) return { sign: '✗', word: `audit log modified: ${counted(wrong.length, 'finding')}`, tone: 'bad' }
-  const unchanged = `${counted(events, 'event')} unchanged, ${counted(checkpoints, 'checkpoint')}`
+  const isIncomplete = notes.some(({ incomplete }) => incomplete)
+  const unchanged = `${isIncomplete ? 'incomplete; ' : ''}${counted(events, 'event')} unchanged, ${counted(checkpoints, 'checkpoint')}`
   if (checkpoints === 0) return { sign: '?', word: `${unchanged}: not sealed yet`, tone: 'warn' }
   if (!signers.some(({ trusted }) => trusted))
     return { sign: '?', word: `${unchanged}, signed; the key was not checked`, tone: 'warn' }
-  return { sign: '✓', word: `${unchanged}, signed by a trusted key`, tone: 'good' }
+  const word = `${unchanged}, signed by a trusted key`
+  return isIncomplete ? { sign: '!', word, tone: 'warn' } : { sign: '✓', word, tone: 'good' }
 }
 
 /** Lists caveats that limit what the report can show. Most runs have none. */
@@ -106,10 +110,13 @@ export function cautionsOf(report: Report): readonly string[] {
   ]
 }
 
-/** Describes whether a run is sealed. Also flags a run that was modified or a seal that was not verified. */
-export function sealText(run: Pick<RunRow, 'sealed' | 'events'> & { readonly changed?: boolean }): string {
+/** Describes whether a run is sealed. Also flags a run that was modified, is incomplete or was not verified. */
+export function sealText(
+  run: Pick<RunRow, 'sealed' | 'events'> & { readonly changed?: boolean; readonly incomplete?: true },
+): string {
   const { changed, sealed, events } = run
   if (changed === true) return 'CHANGED'
-  if (sealed === 0) return 'not yet'
-  return `${sealed < events ? 'partly' : 'yes'}${changed === undefined ? ', not verified' : ''}`
+  const incomplete = run.incomplete ? ', INCOMPLETE' : ''
+  if (sealed === 0) return `not yet${incomplete}`
+  return `${sealed < events ? 'partly' : 'yes'}${changed === undefined ? ', not verified' : ''}${incomplete}`
 }

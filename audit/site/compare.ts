@@ -7,13 +7,20 @@ import { type Content, html } from '../report/markup.ts'
 import type { Report, StepReport } from '../report/model.ts'
 import { pairs } from '../report/sections.ts'
 import { counted, lasted, moment } from '../report/times.ts'
-import { badge, gapText, outcomeLabel, statuses, verificationLabel } from '../report/words.ts'
+import {
+  badge,
+  gapText,
+  outcomeLabel,
+  statuses,
+  unknownIfIncomplete,
+  verificationLabel,
+} from '../report/words.ts'
 import { page, runPath } from './frame.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
 import { noSuchRun, type RunPages } from './run.ts'
 import { stepMs } from '../report/attempts.ts'
-import { acceptedAnswers } from '../report/people.ts'
+import { acceptedAnswers, mayLackDecisions } from '../report/people.ts'
 
 /**
  * Compares two runs, passed as `a` and `b`, or as two `run` parameters from the run list. `find` resolves a name to a
@@ -47,8 +54,8 @@ export async function comparePage(
     html`<h2>Steps</h2>`,
     tableOf('Outcome and duration of each step', steps, [
       ['Step', ({ key }) => key, 'key'],
-      ['A', ({ a }) => stepText(a)],
-      ['B', ({ b }) => stepText(b)],
+      ['A', ({ a }) => stepText(a, one)],
+      ['B', ({ b }) => stepText(b, other)],
       ['Difference', ({ a, b }) => (a && b ? difference(stepMs(b) - stepMs(a)) : '–'), 'short'],
     ]),
   ])
@@ -76,6 +83,11 @@ type Fact = readonly [name: string, show: (report: Report) => Content, compare?:
 /** Disables highlighting for fields that differ between any two runs. */
 const notCompared = (): unknown => undefined
 
+const fromAllSteps =
+  (show: Fact[1]): Fact[1] =>
+  (report) =>
+    report.incomplete ? unknownIfIncomplete : show(report)
+
 const facts: readonly Fact[] = [
   ['Run', linkTo, notCompared],
   ['Verification', ({ verification }) => badge(verificationLabel(verification)), notCompared],
@@ -89,9 +101,9 @@ const facts: readonly Fact[] = [
   ['Duration', ({ answer }) => lasted(answer.endedMs - answer.startedMs), notCompared],
   ['Message', ({ answer }) => answer.message || '–'],
   ['Longest write gap', ({ answer }) => gapText(answer), notCompared],
-  ['Lowest failure tolerance', lowestOf],
+  ['Lowest failure tolerance', fromAllSteps(lowestOf)],
   ['Decided by', decidersOf],
-  ['Failed steps', ({ troubles }) => troubles.map(({ step }) => step).join(', ') || 'none'],
+  ['Failed steps', fromAllSteps(({ troubles }) => troubles.map(({ step }) => step).join(', ') || 'none')],
   ['Outputs', ({ answer }) => textHtml(pairs(answer.outputs)) ?? '–', ({ answer }) => answer.outputs],
   ['Audit log', ({ counts }) => counted(counts.events, 'event'), notCompared],
 ]
@@ -102,7 +114,7 @@ function recoveryRows(one: Report, other: Report): readonly Fact[] {
   if (either === undefined) return []
   return recoveryFacts(either).map(([name], at) => [
     name,
-    ({ recovery }) => (recovery ? wordingText(recoveryFacts(recovery)[at]?.[1] ?? []) : '–'),
+    fromAllSteps(({ recovery }) => (recovery ? wordingText(recoveryFacts(recovery)[at]?.[1] ?? []) : '–')),
     notCompared,
   ])
 }
@@ -122,8 +134,9 @@ function linkTo({ answer: { run, workflow, title } }: Report): Content {
     <div class="under mono">${workflow}</div>`
 }
 
-function decidersOf({ decisions }: Report): string {
-  const people = acceptedAnswers(decisions).map(identityText)
+function decidersOf(report: Report): string {
+  if (mayLackDecisions(report)) return unknownIfIncomplete
+  const people = acceptedAnswers(report.decisions).map(identityText)
   const names = [...new Set(people)].toSorted((a, b) => (a < b ? -1 : 1))
   return names.length === 0 ? 'nobody' : names.join(', ')
 }
@@ -148,9 +161,9 @@ function stepKeys({ steps }: Report, other: Report): readonly string[] {
 
 const stepOf = ({ steps }: Report, key: string) => steps.find(({ step }) => step === key)
 
-const stepText = (step: StepReport | undefined): Content =>
+const stepText = (step: StepReport | undefined, { incomplete }: Report): Content =>
   step === undefined
-    ? html`<span class="muted">not in this run</span>`
+    ? html`<span class="muted">${incomplete ? 'not recorded' : 'not in this run'}</span>`
     : html`${badge(statuses[step.status])}
       ${lasted(stepMs(step))}${step.tries.length > 1 ? `, ${step.tries.length} attempts` : ''}`
 

@@ -47,7 +47,7 @@ const columns: readonly Column<RecoveryRow>[] = [
   ['Cluster', (row) => row.cluster],
   ['Cause', (row) => row.cause],
   ['Requester', (row) => row.requester],
-  ['Approver', (row) => row.approvers.join(', ') || 'nobody'],
+  ['Approver', (row) => row.approvers.join(', ') || (row.incomplete ? 'none recorded' : 'nobody')],
   ['Outage', (row) => row.outage],
   ['Lost writes', lostText],
   ['Outcome', (row) => badge(outcomeLabel(row.outcome)), 'short'],

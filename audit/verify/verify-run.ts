@@ -4,7 +4,9 @@ import { blobsOf, columnsOf } from '../record/columns.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { eventNames } from '../record/events-page.ts'
 import type { Row } from '../record/sql.ts'
+import { unpacked } from '../record/sql-store.ts'
 import type { Checkpoint, VerificationFinding } from '../record/store.ts'
+import { type Incomplete, missingStepFinder } from './missing-steps.ts'
 import { short } from './verify-checkpoints.ts'
 import { countOf } from '../../dsl/util/text.ts'
 
@@ -15,6 +17,7 @@ export interface RunCheck {
   readonly workflow?: string | undefined
   /** Whether the run has a `run.ended` event. */
   readonly ended: boolean
+  readonly incomplete?: Incomplete | undefined
   readonly wrong?: VerificationFinding | undefined
 }
 
@@ -31,6 +34,7 @@ export async function checkRun(
   const signed = signedHeads(checkpoints)
   const ids = new Set<string>()
   const used = new Set<string>()
+  const finder = missingStepFinder()
   let prev = noHash
   let seq = 0
   let workflow: string | undefined
@@ -67,10 +71,17 @@ export async function checkRun(
       if (blobs.get(digest) === false) return found(`${name}: the blob ${digest} does not match its digest.`)
     }
     ended ||= event.name === 'run.ended'
+    finder.add(event)
     prev = expected
   }
   const wrong = await checkEnd(record, run, seq, checkpoints, used)
-  return { events: seq, ended, workflow, wrong: wrong && { run, workflow, ...wrong } }
+  const incomplete = await finder.incomplete((digest) => readBlob(record, run, digest))
+  return { events: seq, ended, workflow, incomplete, wrong: wrong && { run, workflow, ...wrong } }
+}
+
+async function readBlob(record: RawRecord, run: string, digest: string): Promise<Uint8Array | undefined> {
+  for await (const row of record.blobRows(run)) if (row['sha256'] === digest) return unpacked(row)
+  return undefined
 }
 
 /** Maps an event's sequence number to the checkpoint that signed its hash. */

@@ -2,6 +2,7 @@ import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Anchor } from './anchor-line.ts'
 import type { RawRecord } from '../record/archive.ts'
 import { sha256 } from '../record/chain.ts'
+import { incompleteText } from './missing-steps.ts'
 import { fingerprint } from './seal-key.ts'
 import { unpacked } from '../record/sql-store.ts'
 import { activeHold, type Checkpoint, type VerificationFinding, type Verification } from '../record/store.ts'
@@ -44,6 +45,13 @@ async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promis
     events += found.events
     if (found.wrong === undefined) notes.push(...notesOn(run, found, checkpoints))
     else wrong.push(found.wrong)
+    if (found.incomplete)
+      notes.push({
+        run,
+        workflow: found.workflow,
+        incomplete: true,
+        message: incompleteText(found.incomplete),
+      })
   }
   for (const [run, checkpoints] of byRun) await check(run, checkpoints)
   for await (const run of record.keys()) if (!byRun.has(run)) await check(run, [])

@@ -1,6 +1,7 @@
 import type { KeptChange } from '../../dsl/inventory/kept-changes.ts'
 import { type Command, unknownName, exitCodes } from '../command.ts'
 import { currentUser } from '../identity.ts'
+import { reportDoubts } from '../files/inventory-doubts.ts'
 import { inventoryFile, inventoryFlag } from '../files/inventory-file.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { plainLine } from '../view/terminal.ts'
@@ -15,7 +16,8 @@ export const inventoryDiff: Command = {
   usage: '[--inventory FILE] [--check]',
   summary: 'print a patch of changes made by runs but missing from the inventory',
   details: `Requires the audit log, but no worker. In a Git checkout, run \`quorate inventory diff | git apply\`. For any other
-copy, apply the patch in the inventory's directory. Exits with code 2 if the file is invalid or conflicts with a change.`,
+copy, apply the patch in the inventory's directory. The members are asked to confirm the changes, with a warning if they are
+unreachable. Exits with code 2 if the file is invalid or conflicts with a change, or if the members contradict a change.`,
   flags: {
     inventory: inventoryFlag,
     check: { help: 'exit with code 1 if the inventory is missing a change' },
@@ -29,6 +31,8 @@ copy, apply the patch in the inventory's directory. Exits with code 2 if the fil
     return withRecord(invocation, async (record) => {
       const now = await readCurrentInventory(inventory, record)
       requireAgreement(now)
+      const doubts = await reportDoubts(now, terminal)
+      if (doubts.some(({ isContradicted }) => isContradicted)) return exitCodes.usage
       const patches = now.texts
         .filter((one) => !now.files.texts.includes(one))
         .map((one) => patchFor(one, process.cwd()))

@@ -2,6 +2,7 @@ import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { actionDirectories } from '../action-specs.ts'
 import { type Command, unknownName, exitCodes } from '../command.ts'
+import { reportDoubts } from '../files/inventory-doubts.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { hasRecord, recordFlag } from '../record.ts'
 import { wrapped } from '../view/terminal.ts'
@@ -31,6 +32,10 @@ there are differences, and with code 2 if the file is invalid.`,
         `Recorded changes missing from the files (included in this check): ${keptChanges}. Run \`quorate inventory diff\` to see them.`,
       )
     const clusters = chosen(inventory, positionals[0])
+    if ('current' in seen && seen.current) {
+      const pending = seen.pending.filter(({ cluster }) => clusters.includes(cluster))
+      await reportDoubts({ ...seen.current, pending }, terminal, { onlyContradicted: true })
+    }
     const isEtcd = (name: string) => inventory.clusters[name]?.kind === undefined
     const { checkOwnKind } = await import('../../activities/custom/check-kind.ts')
     const { createEnvironment } = await import('../../activities/environment.ts')

@@ -6,6 +6,8 @@ import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { policyWarnings } from '../../dsl/policy/policy-warnings.ts'
 import { nearest } from '../../dsl/util/near.ts'
 import { messageOf } from '../../dsl/util/text.ts'
+import { findDoubts } from '../../worker/inventory/doubts.ts'
+import type { CurrentInventory } from '../../worker/inventory/kept.ts'
 import { readChannels } from '../../worker/notifications/channels.ts'
 import { loadAlertRules } from '../../worker/alerts/alert-rules.ts'
 import { type Configuration, readConfiguration, settingNames } from '../../worker/settings/configuration.ts'
@@ -132,14 +134,21 @@ async function readInventory(
       `${file} is valid. Hosts: ${Object.keys(hosts).length}, clusters: ${Object.keys(clusters).length}.`,
     ),
   )
-  if ('pending' in kept && kept.pending.length > 0)
-    findings.push(
-      settings.warning(
-        `Changes made by runs but missing from ${file}: ${kept.pending.length}.`,
-        'Apply and commit the patch from `quorate inventory diff`.',
-      ),
-    )
-  return learnInventory(inventory)
+  const learnt = learnInventory(inventory)
+  if ('current' in kept && kept.current) findings.push(...(await checkPending(file, kept.current)))
+  return learnt
+}
+
+/** Recommends committing the stored changes only if the members confirm them. */
+async function checkPending(file: string, current: CurrentInventory): Promise<readonly DoctorFinding[]> {
+  if (current.pending.length === 0) return []
+  const missing = `Changes made by runs but missing from ${file}: ${current.pending.length}.`
+  const doubts = await findDoubts(current)
+  if (doubts.length === 0)
+    return [settings.warning(missing, 'Apply and commit the patch from `quorate inventory diff`.')]
+  return doubts.map(({ isContradicted, message, remedy }) =>
+    isContradicted ? settings.problem(message, remedy) : settings.warning(`${missing} ${message}`, remedy),
+  )
 }
 
 function chosenHosts({ hosts }: Inventory, named: readonly string[]): readonly string[] {

@@ -1,13 +1,17 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { KeptChange } from '../../dsl/inventory/kept-changes.ts'
 import { loadInventory } from '../../worker/inventory/inventory.ts'
-import { readCurrentInventory, requireAgreement } from '../../worker/inventory/kept.ts'
+import { type CurrentInventory, readCurrentInventory, requireAgreement } from '../../worker/inventory/kept.ts'
 import { formerKeys } from '../../worker/inventory/keys.ts'
 import { hasRecord, type RecordChoice, withRecord } from '../record.ts'
 
 export type EffectiveInventory =
   /** `pending` lists the changes that are missing from the files. */
-  | { readonly inventory: Inventory; readonly pending: readonly KeptChange[] }
+  | {
+      readonly inventory: Inventory
+      readonly pending: readonly KeptChange[]
+      readonly current?: CurrentInventory
+    }
   /** The audit log is unreachable, so the inventory is based on the files only. */
   | { readonly inventory: Inventory; readonly unknown: string }
 
@@ -20,7 +24,7 @@ export async function seeInventory(path: string, choice: RecordChoice): Promise<
   if (!hasRecord(choice)) return { inventory, pending: [] }
   try {
     const now = await withRecord(choice, (record) => readCurrentInventory(path, record))
-    return { inventory: formerKeys()(requireAgreement(now), now.all), pending: now.pending }
+    return { inventory: formerKeys()(requireAgreement(now), now.all), pending: now.pending, current: now }
   } catch (error) {
     if (!(error instanceof Error) || error.name === 'InputError') throw error
     return { inventory, unknown: error.message }

@@ -47,8 +47,7 @@ test('a store that is away for long is told once, however often it is asked, and
 })
 
 test('a run that cannot be put on record is named once, until it is', async () => {
-  const line =
-    'move-1 has finished but cannot be added to the audit log: the disk is full. The worker will retry.'
+  const line = 'move-1 cannot be added to the audit log: the disk is full. The worker will retry.'
   expect(await said([stuck, stuck, () => nothing, stuck, () => nothing])).toEqual([line, line])
 })
 

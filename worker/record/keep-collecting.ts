@@ -61,5 +61,5 @@ function failuresOf({ failed }: Collected): string | undefined {
   const [first] = failed
   if (first === undefined) return undefined
   const more = failed.length === 1 ? '' : ` (and ${failed.length - 1} more)`
-  return `${first.workflow} has finished but cannot be added to the audit log${more}: ${first.why.replace(/\.?$/, '.')} The worker will retry.`
+  return `${first.workflow} cannot be added to the audit log${more}: ${first.why.replace(/\.?$/, '.')} The worker will retry.`
 }

@@ -1,5 +1,6 @@
 import type { RecordedRuns } from '../../activities/engine/action/action.ts'
 import type { Store } from '../../audit/record/store.ts'
+import { missingStepFinder } from '../../audit/verify/missing-steps.ts'
 
 export const recordedRuns = (store: () => Promise<Store>): RecordedRuns => ({
   async open() {
@@ -13,9 +14,13 @@ export const recordedRuns = (store: () => Promise<Store>): RecordedRuns => ({
   idOf: async (key) => (await (await store()).runs({ run: key, limit: 1 })).runs[0]?.workflow,
   async actionsOf(key) {
     const done = []
-    for await (const { event } of (await store()).events(key))
+    const [record, finder] = [await store(), missingStepFinder()]
+    for await (const { event } of record.events(key)) {
+      finder.add(event)
       if (event.name === 'action.done' || event.name === 'action.found')
         done.push({ action: event.action ?? '', output: event.data.output })
-    return done
+    }
+    // Part of a run's actions would suggest that the others did not happen.
+    return (await finder.incomplete((digest) => record.blob(digest))) ? [] : done
   },
 })

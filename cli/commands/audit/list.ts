@@ -82,7 +82,7 @@ async function printRecoveries(store: Archive, query: RunQuery, { flags, termina
     ...Object.entries({
       cause: row.cause,
       requester: row.requester,
-      approver: row.approvers.join(', ') || 'none',
+      approver: row.approvers.join(', ') || (row.incomplete ? 'none recorded' : 'none'),
       outage: row.outage,
       lost: lostText(row),
     }).flatMap(([name, said]) => hanging(said, availableWidth(terminal), `  ${name.padEnd(11)}`, 13)),

@@ -39,12 +39,15 @@ export const show: Command = {
 async function printSummary(store: Archive, run: string, { terminal, flags }: Invocation): Promise<void> {
   if (flags.on('host')) return
   const { readReport } = await import('../../../audit/report/build.ts')
-  const { answer, recovery } = (await readReport(store, run, { limits: { steps: 0, calls: 0 } })) ?? {}
+  const { incompleteText } = await import('../../../audit/verify/missing-steps.ts')
+  const { answer, recovery, incomplete } =
+    (await readReport(store, run, { limits: { steps: 0, calls: 0 } })) ?? {}
   if (answer === undefined) return
   const { workflow, outcome, startedMs, endedMs, by = '' } = answer
   const summary = `${workflow}: ${outcomeLabel(outcome).word} after ${elapsed(endedMs - startedMs)}, started by ${identityText({ ...answer, by })}.`
   const lines = [
     summary,
+    ...(incomplete ? [`${incompleteText(incomplete)} Its losses are unknown.`] : []),
     ...(recovery ? [recoveryHeadline(recovery)] : []),
     `Details: quorate audit report ${workflow}`,
   ]
@@ -105,6 +108,6 @@ const stem = (id: string): string => id.slice(0, id.lastIndexOf('/'))
 function lineOf(event: AuditEvent, colour: boolean): string {
   const time = styled(event.at.slice(0, 23).replace('T', ' '), 'dim', colour)
   const text = plainLine(describe(event))
-  const bad = /\.(failed|unknown|refused|overridden|bypassed|unanswered)$/.test(event.name)
+  const bad = /\.(failed|unknown|refused|overridden|bypassed|incomplete|unanswered)$/.test(event.name)
   return `${time}  ${bad ? styled(text, event.name.endsWith('failed') ? 'red' : 'yellow', colour) : text}`
 }

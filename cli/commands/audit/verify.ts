@@ -67,6 +67,8 @@ function print(
     hanging(text, columns, `  ${mark} `, 4).forEach((line) => terminal.out(line))
   const counts = `${counted(events, 'event')}, ${counted(checkpoints, 'checkpoint')}, ${anchored} compared with anchors`
   terminal.out(ok ? `Verified: ${counts}.` : `FAILED: ${counted(wrong.length, 'finding')} in ${counts}.`)
+  const incomplete = notes.filter((finding) => finding.incomplete).length
+  if (incomplete > 0) terminal.out(`Incomplete: ${counted(incomplete, 'run')}.`)
   for (const finding of wrong) say('✖', sentenceOf(finding))
   for (const { fingerprint, trusted } of signers)
     say('·', `Signed by ${fingerprint}${trusted ? ' (trusted)' : ''}.`)
