@@ -85,6 +85,15 @@ export interface CurrentRun {
     readonly depth: number
     readonly status: string
   }[]
+  /** The members that an active run has taken out of service and has not seen healthy since. */
+  readonly down?: readonly {
+    readonly cluster: string
+    readonly member: string
+    readonly host: string
+    readonly state: 'stopped' | 'unknown'
+    /** When the run last changed the member, in milliseconds since the Unix epoch. */
+    readonly changedMs: number
+  }[]
   /** Set while the run is waiting for a decision. */
   readonly waiting?: OpenQuestion
   /** Set when the run has succeeded. */

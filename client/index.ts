@@ -66,13 +66,14 @@ function planOf(plan: Awaited<ReturnType<typeof planRun>>): RunPlan {
   }
 }
 
-function runOf({ id, runbook, open, phase, status, ending }: RunSnapshot): CurrentRun {
+function runOf({ id, runbook, open, phase, status, ending, down }: RunSnapshot): CurrentRun {
   const waiting = open ? status?.view.waiting : undefined
   return {
     id,
     runbook,
     open,
     ...(phase !== undefined && { phase }),
+    ...(down && { down }),
     ...(status && {
       steps: status.view.steps.map(({ step, summary, depth, status: state }) => ({
         step,

@@ -16,6 +16,8 @@ import { queryRun } from './query.ts'
 import { pickRun } from './run-id.ts'
 import { type RunEnding, readEnding } from './run-ending.ts'
 import { phaseAppearances } from '../views/run/run.ts'
+import { asObserved, type DownMember, downMembersIn } from '../dsl/inventory/down-members.ts'
+import { auditOutageCode } from '../dsl/util/outage.ts'
 
 /** A run as it appears in a list. The Temporal server provides all fields without querying a worker. */
 export interface RunSummary {
@@ -34,6 +36,8 @@ export interface RunSummary {
   readonly cluster?: string
   /** The lock's label, for a run without a cluster. */
   readonly lock?: string
+  /** The members that an active run has taken out of service and has not seen healthy since. */
+  readonly down?: readonly DownMember[]
   /** The incident that the run belongs to. */
   readonly thread?: string
   /** The run's page in the Temporal UI. Absent if the UI's address is unknown. */
@@ -68,6 +72,8 @@ export interface ActionProgress {
   readonly text?: string
   /** Set while a gate's condition is true. */
   readonly holds?: true
+  /** Set while the run waits for the audit log: why it is unavailable. */
+  readonly auditOutage?: string
   readonly done?: number
   readonly total?: number
   readonly unit?: string
@@ -133,7 +139,7 @@ export async function describeRun(
   const handle = connection.client.workflow.getHandle(id)
   const description = await descriptionOf(connection, id)
   if (description === undefined) throw new NoSuchRun(`Run "${id}" not found. See \`quorate runs\`.`)
-  const summary = summaryOf(description)
+  const { down, ...summary } = summaryOf(description)
   const version = versionOf(description)
   const known = before?.version === version ? before.status : undefined
   const [answer, ending] = await Promise.all([
@@ -156,7 +162,7 @@ export async function describeRun(
     ...(status?.by && { by: status.by }),
     ...defined({ recovery, link, consoleLink, cluster: status?.run.cluster }),
     ...(ending !== undefined && { ending, phase: ending.phase }),
-    ...clusterOf(description, status),
+    ...clusterOf(description, status, (summary.open && (status?.down ?? down)) || []),
     progress: progressOf(description),
   }
 }
@@ -212,13 +218,15 @@ function asItEnded(status: RunStatus, { terminated, endedMs = 0 }: RunSummary): 
 function clusterOf(
   { raw }: WorkflowExecutionDescription,
   status: RunStatus | undefined,
-): Pick<RunSnapshot, 'sight' | 'availability'> {
+  down: readonly DownMember[],
+): Pick<RunSnapshot, 'sight' | 'down' | 'availability'> {
   const heartbeats = (raw.pendingActivities ?? []).map(heartbeatOf)
   const sights = [status?.sight, ...heartbeats.map(clusterStatusIn)].filter((sight) => sight !== undefined)
   const sight = sights.toSorted((left, right) => right.atMs - left.atMs)[0]
   const availability =
     status?.availability ?? heartbeats.map(availabilityIn).find((known) => known !== undefined)
-  return defined({ sight, availability })
+  const now = asObserved(down, sight, Date.now())
+  return { ...defined({ sight: now.sight, availability }), ...(now.down.length > 0 && { down: now.down }) }
 }
 
 const openTimeoutMs = 3_000
@@ -246,12 +254,14 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
   const cluster = typedSearchAttributes.get(attributes.cluster)
   const [signer, lock, thread] = ['signer', 'lock', 'thread'].map((name) => textIn(memo?.[name]))
   const by = typedSearchAttributes.get(attributes.by) ?? textIn(memo?.['by'])
+  const down = open ? downMembersIn(memo?.['down']) : []
   return {
     id: workflowId,
     runbook: type,
     open,
     startedMs: startTime.getTime(),
     ...defined({ endedMs: closeTime?.getTime(), by, signer, cluster, lock, thread, phase }),
+    ...(down.length > 0 && { down }),
     ...(status.name === 'TERMINATED' && { terminated: true }),
   }
 }
@@ -288,6 +298,9 @@ function progressOf({ raw }: WorkflowExecutionDescription): readonly ActionProgr
     action: pending.activityType?.name ?? '',
     attempt: pending.attempt ?? 1,
     ...pickProgress(heartbeatOf(pending)),
+    ...(pending.lastFailure?.applicationFailureInfo?.type === auditOutageCode && {
+      auditOutage: pending.lastFailure.message ?? '',
+    }),
     ...(pending.lastFailure?.message ? { lastFailure: pending.lastFailure.message } : {}),
   }))
 }
@@ -303,10 +316,11 @@ function heartbeatOf({ heartbeatDetails }: PendingActivity): unknown {
 }
 
 function pickProgress(details: unknown): Partial<ActionProgress> {
-  const { text, holds, done, total, unit } = recordOf(details)
+  const { text, holds, auditOutage, done, total, unit } = recordOf(details)
   return {
     ...(typeof text === 'string' ? { text } : {}),
     ...(holds === true ? { holds } : {}),
+    ...(typeof auditOutage === 'string' ? { auditOutage } : {}),
     ...(typeof done === 'number' ? { done } : {}),
     ...(typeof total === 'number' ? { total } : {}),
     ...(typeof unit === 'string' ? { unit } : {}),

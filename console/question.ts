@@ -9,6 +9,7 @@ import { type ChoiceView, questionView } from '../views/run/question.ts'
 import { fieldOf } from './fields.ts'
 import { hidden, linesHtml } from './markup.ts'
 import type { Visit } from './visit.ts'
+import { headlineLines } from '../views/run/headline.ts'
 
 /** Returns the answers that this user can currently give to a run's question. */
 export function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot): readonly ChoiceView[] {
@@ -78,6 +79,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
       ? 'This run only accepts signed decisions. Start the console with QUORATE_KEY.'
       : 'The policy does not allow you to answer this question.'
   return html`<section class="card ask" aria-label="Question from ${id}">
+    ${heading !== '' && linesHtml(headlineLines(run))}
     <h2>
       ${heading === '' ? title : html`<a href="${consolePage('', 'live', id)}">${heading}: ${title}</a>`}
     </h2>

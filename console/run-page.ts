@@ -31,6 +31,7 @@ import { redirect } from './login.ts'
 import { linesHtml, live, membersHtml, reloading } from './markup.ts'
 import { questionHtml } from './question.ts'
 import type { Visit } from './visit.ts'
+import { headlineLines, listedState } from '../views/run/headline.ts'
 
 /** The last known state of each run. A worker is queried again only when the run's history has grown. */
 const seen = new Map<string, RunSnapshot>()
@@ -63,7 +64,7 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
   const part = open ? live : (_name: string, content: Content) => content
   return page(titleOf(run), [
     html`<div role="status">
-      ${part('state', html`<p class="lead state ${tone}">${stateWords(run)}</p>`)}
+      ${part('state', [linesHtml(headlineLines(run)), html`<p class="lead state ${tone}">${stateWords(run)}</p>`])}
     </div>`,
     part('question', questionHtml(visit, run)),
     part('result', [linesHtml(resultOf(run)), await startedBy(visit, run)]),
@@ -113,7 +114,7 @@ async function startedBy({ connection }: Visit, { id, thread, open }: RunSnapsho
       run.thread === id &&
       run.id !== id &&
       html`<p class="lead">
-        <a href="${consolePage('', 'live', run.id)}">Follow the ${run.runbook} run</a>: ${stateWords(run)}
+        <a href="${consolePage('', 'live', run.id)}">Follow the ${run.runbook} run</a>: ${listedState(run)}
       </p>`,
   )
 }

@@ -5,11 +5,12 @@ import type { Page } from '../audit/site/response.ts'
 import { listRuns, type RunSummary } from '../client/run.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { consolePage } from '../views/pages/run-page.ts'
-import { stateWords, withCluster } from '../views/run/run.ts'
+import { withCluster } from '../views/run/run.ts'
 import { live } from './markup.ts'
 import { choicesFor, questionHtml } from './question.ts'
 import { readRun, titleOf } from './run-page.ts'
 import type { Visit } from './visit.ts'
+import { listedState } from '../views/run/headline.ts'
 
 const [mostOpen, mostQuestions] = [500, 50]
 
@@ -18,7 +19,7 @@ export const listOpenRuns = ({ connection }: Visit) => listRuns(connection, { op
 export const runLinks = (runs: readonly RunSummary[]): Content =>
   runs.length > 0 &&
   html`<ul>
-    ${runs.map((run) => html`<li><a href="${consolePage('', 'live', run.id)}">${withCluster(run.runbook === 'quorateIncident' ? 'Alert' : run.runbook, run.cluster)}</a> <span class="${run.phase === 'waiting' ? 'bad state' : ''}">${stateWords(run)}</span></li>`)}
+    ${runs.map((run) => html`<li><a href="${consolePage('', 'live', run.id)}">${withCluster(run.runbook === 'quorateIncident' ? 'Alert' : run.runbook, run.cluster)}</a> <span class="${run.phase === 'waiting' ? 'bad state' : ''}">${listedState(run)}</span></li>`)}
   </ul>`
 
 /** Renders the questions that this user can answer, oldest first, and the other active runs. */

@@ -99,6 +99,7 @@ export interface EventData {
     readonly compared?: true
   }
   readonly 'record.incomplete': { readonly missing: number }
+  readonly 'record.interrupted': { readonly failure: string }
   readonly 'record.bypassed': {
     readonly reason: string
     readonly failure: string

@@ -218,6 +218,10 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
     when: 'The run’s Temporal history has steps that the audit log lacks, for example because the log was restored from a backup.',
     data: { missing: 'the number of steps that were missing when this was first noticed' },
   },
+  'record.interrupted': {
+    when: 'The audit log became unavailable during a step. The step waited, then started again with its checks.',
+    data: { failure: 'why the audit log was unavailable' },
+  },
   'record.bypassed': {
     when: 'Changes were allowed even though the audit log could not be written. The events that were buffered in memory follow.',
     data: {

@@ -1,6 +1,6 @@
 import { recordOf } from '../../dsl/util/json.ts'
 import { errorCodeOf, capitalized } from '../../dsl/util/text.ts'
-import { StoreError } from './store.ts'
+import { StoreError, StoreOutage } from './store.ts'
 
 /**
  * Returns the message of a thrown value. Avoids `instanceof Error`, because in tests Node's errors come from another
@@ -26,5 +26,12 @@ export function storeError(name: string, error: unknown, advice: AdviceByCode): 
   const code = codeOf(error)
   const [, more = ''] = Object.entries(advice).find(([start]) => code.startsWith(start)) ?? []
   const message = `${capitalized(name)} cannot be read or written: ${messageOf(error) || code}. ${more}`
-  return new StoreError(message.trim(), { cause: error })
+  return new (lasting.test(code) ? StoreError : StoreOutage)(message.trim(), { cause: error })
 }
+
+/**
+ * Errors that waiting does not clear: invalid data, a damaged file, and a wrong login, database, grant or certificate.
+ * The numbers are SQLSTATE classes: https://www.postgresql.org/docs/current/errcodes-appendix.html.
+ */
+const lasting =
+  /^(SQLITE_(CONSTRAINT|TOOBIG|CORRUPT|NOTADB)|2[238]|3D|42|54|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_)/

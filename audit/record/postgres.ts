@@ -113,6 +113,9 @@ async function checkVersion({ name, read }: Database): Promise<void> {
     )
 }
 
+/** Makes the server release the locks of a write whose client has vanished without closing the connection. */
+const abandonedAfter = `; set local idle_in_transaction_session_timeout = ${STATEMENT_MS}`
+
 interface Connections {
   readonly name: string
   readonly pool: pg.Pool
@@ -130,20 +133,16 @@ function postgresDatabase({ name, pool, settings }: Connections): Database {
     work: (client: pg.PoolClient) => Promise<Result>,
   ): Promise<Result> => {
     const client = await connect()
-    let broken: Error | undefined
     try {
       await client.query(`begin${settings ?? ''}${more}`)
       const result = await work(client)
       await client.query('commit')
+      client.release()
       return result
     } catch (error) {
-      broken = await client.query('rollback').then(
-        () => undefined,
-        (failed: unknown) => new Error(messageOf(failed)),
-      )
+      // Closing the connection rolls back. After a failover, it may hang or lead to a server that is now read-only.
+      client.release(true)
       throw storeError(name, error, advice)
-    } finally {
-      client.release(broken)
     }
   }
   return {
@@ -157,7 +156,9 @@ function postgresDatabase({ name, pool, settings }: Connections): Database {
       const taken = [...new Set(locks)]
         .toSorted()
         .map((lock) => `; select pg_advisory_xact_lock(hashtextextended(${pg.escapeLiteral(lock)}, 0))`)
-      return transaction(taken.join(''), (client) => through(client, steps(), settings === undefined))
+      return transaction(abandonedAfter + taken.join(''), (client) =>
+        through(client, steps(), settings === undefined),
+      )
     },
     snapshot: async () => {
       const client = await connect()
@@ -229,7 +230,7 @@ const advice: AdviceByCode = {
   '42501':
     'The database role can only read and insert. For other operations, connect as the owner of the tables.',
   '42P01': `The database role has no access to the schema ${schemaName}. Use a role that was set up with \`quorate audit prepare --role\`.`,
-  '25006': 'It was opened read-only.',
+  '25006': 'It was opened read-only, or the server is a standby.',
   '28': 'Check the user and password in its URL, and pg_hba.conf on the server.',
   '3D000': 'Create that database, or specify a different one in the URL.',
   '53': 'The server has run out of disk space, memory or connections.',

@@ -26,6 +26,11 @@ export class StoreError extends Error {
   override readonly name = 'StoreError'
 }
 
+/** The database is down, busy, full or read-only. The same request can succeed later, so runs wait. */
+export class StoreOutage extends StoreError {
+  readonly isOutage = true
+}
+
 export interface StoredEvent {
   readonly event: AuditEvent
   /** The hashed text of the event: canonical JSON. */

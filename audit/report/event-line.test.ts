@@ -147,6 +147,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     `Temporal's history was copied: FAILED, 42 events in 2 executions`,
   ],
   ['record.incomplete', { missing: 2 }, "the audit log lacks 2 steps that Temporal's history has"],
+  ['record.interrupted', { failure: 'It is down.' }, 'etcd.remove: waited for the audit log: It is down.'],
   [
     'record.bypassed',
     { reason: 'the fire first', failure: 'the disk is full', held: 1 },

@@ -103,6 +103,8 @@ function sentence(event: AuditEvent): string {
     }
     case 'record.incomplete':
       return `the audit log lacks ${counted(event.data.missing, 'step')} that Temporal's history has`
+    case 'record.interrupted':
+      return `${action}: waited for the audit log${after(event.data.failure)}`
     case 'record.bypassed':
       return `continued without the audit log (${event.data.reason}), because ${event.data.failure}; ${counted(event.data.held, 'event')} buffered in memory`
   }

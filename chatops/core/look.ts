@@ -15,9 +15,9 @@ import type { Message } from '../message/message.ts'
 import { startAndFollow } from './offer.ts'
 import { runMessage } from '../message/run-message.ts'
 import { code, item, type Line, linesOf, strong, text, title } from '../../views/run/lines.ts'
-import { stateWords } from '../../views/run/run.ts'
 import { detailsMessage } from '../message/question-message.ts'
 import { own } from '../../dsl/util/json.ts'
+import { listedState } from '../../views/run/headline.ts'
 
 const MOST_RUNS = 15
 
@@ -38,7 +38,7 @@ export async function showRuns(caller: Caller, cluster: string | undefined): Pro
 
 function runLine(run: RunSummary): Line {
   const { id, startedMs, endedMs = Date.now(), by } = run
-  const status = stateWords(run)
+  const status = listedState(run)
   const who = by === undefined ? '' : `, by ${identityText({ ...run, by })}`
   return item(code(id), ` ${status}, ${elapsed(endedMs - startedMs)}, ${momentText(startedMs)}${who}`)
 }
@@ -58,7 +58,8 @@ export async function show(caller: Caller, named: string | undefined): Promise<v
 export async function showDetails(caller: Caller, named: string | undefined): Promise<void> {
   const run = await findAllowedRun(caller, 'look', named)
   const waiting = run?.open ? run.status?.view.waiting : undefined
-  if (run) await reply(caller, waiting ? detailsMessage(waiting) : `${run.id} has no open question.`)
+  if (run)
+    await reply(caller, waiting ? detailsMessage(waiting, run.down) : `${run.id} has no open question.`)
 }
 
 /** Shows a cluster's status by running `etcd-inspect`. */

@@ -4,11 +4,12 @@ import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 import { type ChatPlace, isHere, isSamePlace, placeKey } from './platform.ts'
 import { findDeciders } from './mentions.ts'
-import { plainMessage } from '../message/message.ts'
 import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { answeredMessage, questionMessage, questionTitle } from '../message/question-message.ts'
 import { questionView } from '../../views/run/question.ts'
+import { downLines } from '../../views/run/headline.ts'
+import { text } from '../../views/run/lines.ts'
 
 /** Shows a run's current question and closes its earlier ones. */
 export async function updateQuestions(
@@ -42,9 +43,9 @@ async function remind(gateway: GatewayParts, run: RunSnapshot, place: ChatPlace)
   while (shownMs + waitedMs + reminderPauseMs(remindAfterMs, due + 1, remindMs) <= Date.now())
     waitedMs += reminderPauseMs(remindAfterMs, ++due, remindMs)
   if (due === 0 || typeof platformStore.posted(`${key}/${due}`) === 'object') return
-  const message = plainMessage(`Still waiting after ${elapsed(waitedMs)}: ${title}`)
+  const lines = [...downLines(run.down), text(`Still waiting after ${elapsed(waitedMs)}: ${title}`)]
   const mention = await findDeciders(gateway, run)
-  await messenger.post(`${key}/${due}`, place, { ...message, mention }, 'news')
+  await messenger.post(`${key}/${due}`, place, { lines, mention }, 'news')
 }
 
 /** Posts a run's current question. Passing a new `occasion` reposts the question. */
@@ -60,7 +61,7 @@ export async function showQuestion(
   if (status === undefined || waiting === undefined) return
   const { ask = 0, failure } = waiting
   const key = `${keyOf(run, place)}${occasion}`
-  const message = questionMessage(waiting, id, run.consoleLink)
+  const message = questionMessage(waiting, id, run.consoleLink, run.down)
   const posted = platformStore.posted(key)
   if (typeof posted === 'object') return messenger.showChoices(place, posted.id, message.choices)
   // Store the question before posting it, so that it can be answered even if the gateway is killed in between.

@@ -5,9 +5,16 @@ import { questionView } from '../../views/run/question.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { Waiting } from '../../workflows/contract/ports.ts'
 import type { Choice, Message } from './message.ts'
+import type { DownMember } from '../../dsl/inventory/down-members.ts'
+import { downLines } from '../../views/run/headline.ts'
 
 /** Renders a run's question and the answers it accepts. `consoleUrl` is the run's console page. */
-export function questionMessage(waiting: Waiting, run: string, consoleUrl?: string): Message {
+export function questionMessage(
+  waiting: Waiting,
+  run: string,
+  consoleUrl?: string,
+  down?: readonly DownMember[],
+): Message {
   const { lead, how, choices } = questionView(waiting)
   const { approval: { typed } = {}, offers, ask, needsAsk } = waiting
   const named = ask === undefined ? run : `${run} ask=${ask}`
@@ -17,6 +24,7 @@ export function questionMessage(waiting: Waiting, run: string, consoleUrl?: stri
       : [{ kind: 'link', text: 'Details', url: consoleUrl }]
   return {
     lines: linesOf(
+      downLines(down),
       title(questionTitle(waiting)),
       lead,
       text(`${how} `, ...details),
@@ -34,11 +42,17 @@ export function questionMessage(waiting: Waiting, run: string, consoleUrl?: stri
 }
 
 /** Renders the reply to the `details` command. */
-export function detailsMessage(waiting: Waiting): Message {
+export function detailsMessage(waiting: Waiting, down?: readonly DownMember[]): Message {
   const { lead, evidence, terms, choices } = questionView(waiting)
   const effects = choices.map(({ label, effect }) => item(`${label}: ${effect}`))
   return {
-    lines: [title(questionTitle(waiting)), ...(evidence.length > 0 ? evidence : lead), ...effects, ...terms],
+    lines: [
+      ...downLines(down),
+      title(questionTitle(waiting)),
+      ...(evidence.length > 0 ? evidence : lead),
+      ...effects,
+      ...terms,
+    ],
   }
 }
 

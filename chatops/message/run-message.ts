@@ -31,6 +31,7 @@ import {
 } from '../../views/run/run.ts'
 import { resultLines } from '../../views/run/outputs.ts'
 import { countOf } from '../../dsl/util/text.ts'
+import { downLines, headlineLines } from '../../views/run/headline.ts'
 
 /** Renders a run's status. It has no live timer, so the message only needs editing when something changes. */
 export function runMessage(run: RunSnapshot): Message {
@@ -41,6 +42,7 @@ export function runMessage(run: RunSnapshot): Message {
       : elapsed(endedMs - startedMs)
   return {
     lines: linesOf(
+      headlineLines(run),
       title(
         `${phaseAppearances[phase].sign} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${identityText({ ...run, by })}` : ''}`,
       ),
@@ -76,6 +78,7 @@ export function endMessage(
   const verdict = found === 0 ? '' : `, with ${countOf(found, 'problem')}`
   return {
     lines: linesOf(
+      outputs === undefined && downLines(run.status?.down),
       title(`${sign} ${titleOf(run)}: ${stateWords(run)} after ${elapsed(endedMs - startedMs)}${verdict}`),
       ending !== undefined &&
         ending.phase !== 'done' &&

@@ -4,7 +4,7 @@ import type { Command } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { limitOf } from '../flag-values.ts'
 import { printList } from '../view/table.ts'
-import { stateWords } from '../../views/run/run.ts'
+import { listedState } from '../../views/run/headline.ts'
 
 export const runs: Command = {
   name: 'runs',
@@ -29,7 +29,7 @@ export const runs: Command = {
         head: ['RUN', 'STATE', 'STARTED', 'TOOK', 'BY'],
         rows: found.map(({ id, startedMs, endedMs, by = '', signer, ...state }) => [
           id,
-          stateWords(state),
+          listedState(state),
           momentText(startedMs),
           elapsed((endedMs ?? Date.now()) - startedMs),
           identityText({ by, signer }),

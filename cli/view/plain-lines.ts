@@ -3,6 +3,8 @@ import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
 import { lacksWorker, reachLines, renderView, stepLine } from './view.ts'
 import type { ViewOptions } from './terminal.ts'
+import { headlineLines } from '../../views/run/headline.ts'
+import { writeLines } from './view-lines.ts'
 
 /**
  * Returns a function that formats a run as log lines. Each call returns only new lines: the ID once, each step once it
@@ -20,7 +22,8 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
     return first < 0 ? [] : around.slice(first).map(asHeading)
   }
   return (run, options) => {
-    const [head = '', ...frame] = renderView({ ...run, ...withoutSteps(run) }, options)
+    const headline = writeLines(headlineLines(run), options)
+    const [head = '', ...frame] = renderView({ ...run, ...withoutSteps(run) }, options).slice(headline.length)
     const steps = shownOfRun(run.status?.view.steps ?? [])
     const loops = loopsAround(steps)
     const headed = new Set([...loops.values()].flat())
@@ -34,7 +37,7 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
         .toSorted(byTime)
         .flatMap((step) => [...headings(loops.get(step) ?? []), isPhase(step) ? asHeading(step) : step])
         .map((step) => stepLine(step, '', options)),
-      ...(isNew(situationOf(run, options)) ? [...frame.slice(1), ...doneLines(run)] : []),
+      ...(isNew(situationOf(run, options)) ? [...headline, ...frame.slice(1), ...doneLines(run)] : []),
     ]
   }
 }
@@ -106,5 +109,8 @@ function situationOf(run: RunSnapshot, { unreachableSinceMs }: ViewOptions): str
   if (waiting !== undefined) return `waiting ${waiting.sinceMs}`
   if (run.status?.paused !== undefined) return `paused ${run.status.paused.sinceMs}`
   if (run.status?.queuedBehind !== undefined) return `queued ${run.status.queuedBehind.run}`
+  const working = run.status?.view.steps.findLast(({ status }) => status === 'running')
+  if (run.progress.some(({ auditOutage }) => auditOutage !== undefined)) return `outage ${working?.step}`
+  if (run.down !== undefined && working?.untilMs !== undefined) return `down ${working.step}`
   return '-'
 }

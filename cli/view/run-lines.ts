@@ -14,6 +14,7 @@ export function jsonLineWriter(): (run: RunSnapshot, now: number) => object | un
   return (run, now) => {
     const changed = (run.status?.view.steps ?? []).filter((step) => isNew(steps, step.step, step))
     const parts: Readonly<Record<string, unknown>> = {
+      down: run.down,
       waiting: run.status?.view.waiting,
       paused: run.status?.paused,
       queuedBehind: run.status?.queuedBehind,
@@ -30,6 +31,10 @@ export function jsonLineWriter(): (run: RunSnapshot, now: number) => object | un
       id: run.id,
       phase: run.phase,
       ...(changed.length === 0 ? {} : { steps: changed.map(stepJson) }),
+      ...(run.sight &&
+        news.some(([name]) => name === 'members') && {
+          membersObserved: new Date(run.sight.atMs).toISOString(),
+        }),
       ...Object.fromEntries(news.map(([name, part]) => [name, part ?? null])),
     }
   }

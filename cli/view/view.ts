@@ -29,10 +29,11 @@ import {
 } from '../../views/run/run.ts'
 import { toneStyles, writeLines } from './view-lines.ts'
 import { shortId } from './short-id.ts'
+import { headlineLines } from '../../views/run/headline.ts'
 
 /** Formats a run for display: its state, its steps and, if it is waiting, the commands for making a decision. */
 export function renderView(run: RunSnapshot, options: ViewOptions): readonly string[] {
-  const head = headLines(run, options)
+  const head = [...writeLines(headlineLines(run), options), ...headLines(run, options)]
   const brief = options.rows !== undefined && options.rows < ROOMY_ROWS
   const tail = [
     ...memberLines(run, { ...options, brief }),

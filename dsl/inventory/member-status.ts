@@ -18,6 +18,8 @@ export interface MemberStatus {
   readonly lag: number
   /** Milliseconds since the Unix epoch. */
   readonly unreachableSinceMs?: number
+  /** Set if a run has changed the member since the observation. `serves` and `why` then describe that change. */
+  readonly outdated?: true
 }
 
 /** The members of a cluster at one moment. */
@@ -46,7 +48,7 @@ export function standingInOneLine(sight: ClusterStatus, nowMs: number): string {
 }
 
 /** Member data older than this is stale. The worker checks the members every 1.5 s and reports once a second. */
-const FRESH_MS = 5_000
+export const FRESH_MS = 5_000
 
 /** Extracts the members from an action's output, if it lists them like `etcd.inspect`. */
 export function membersIn(output: unknown): readonly MemberStatus[] | undefined {
@@ -72,7 +74,9 @@ const fieldTypes = {
   isLearner: 'boolean',
   version: 'string',
   lag: 'number',
-} as const satisfies Readonly<Record<Exclude<keyof MemberStatus, 'unreachableSinceMs' | 'serves'>, string>>
+} as const satisfies Readonly<
+  Record<Exclude<keyof MemberStatus, 'unreachableSinceMs' | 'serves' | 'outdated'>, string>
+>
 
 /** Older workers and audit log entries do not have `serves`. */
 type Reported = Omit<MemberStatus, 'serves'> & { readonly serves?: unknown }

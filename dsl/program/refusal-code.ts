@@ -19,3 +19,4 @@ export type RefusalCode =
   | 'expired'
   | 'too-large'
   | 'not-admitted'
+  | 'cancelled'

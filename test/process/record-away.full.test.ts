@@ -9,7 +9,7 @@ import { verify } from '../../audit/verify/verify.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { until } from '../support/until.ts'
 import { startRun, startWorld, workerProcess, type World } from '../support/world.ts'
-import { waitingOf } from '../hosts/decisions.ts'
+import { describeRun } from '../../client/run.ts'
 import { campaignTest } from '../support/breadth.ts'
 
 /** Tests a worker that cannot write its audit log because the disk is full or the path is invalid. */
@@ -49,24 +49,21 @@ const runsOn = async (host: string): Promise<boolean> => (await world.lab.run(ho
 
 const onLinux = process.platform === 'linux' ? test : test.skip
 
-onLinux('on a full disk a run changes nothing and waits until a retry finds space', async () => {
+onLinux('on a full disk a run changes nothing and continues once there is space', async () => {
   const limitFileSize = (bytes: string): void =>
     void execFileSync('prlimit', ['--pid', String(world.worker.pid()), `--fsize=${bytes}:unlimited`])
   limitFileSize('4096')
   const run = await start('h1')
-  const { failure } = await waitingOf(run)
-  expect(failure).toMatchObject({ kind: 'failed' })
-  expect(failure.message).toMatch(
-    /^service\.stop was not started\. The audit log cannot be written: .*record\.db.*, so nothing was changed\. Restore write access to the audit log, then retry\.$/s,
+  await until('the run to wait for the audit log', async () =>
+    (await describeRun(world.connection, run.id)).progress.some(({ auditOutage }) =>
+      auditOutage?.includes('record.db'),
+    ),
   )
   expect(await runsOn('h1')).toBe(true)
   limitFileSize('unlimited')
-  await run.handle.executeUpdate('retry', { args: [{ by: 'ada', comment: 'there is room' }] })
   await run.result()
-  const names = async () => (await recordedEvents(recordOf(world), run.id)).map(({ name }) => name)
-  // The question and the decision could not be recorded at first. The worker retries that later.
-  await until('the decision to be recorded', async () => (await names()).includes('person.decided'))
-  expect(await names()).toEqual(expect.arrayContaining(['person.asked', 'guard.passed', 'command.done']))
+  const names = (await recordedEvents(recordOf(world), run.id)).map(({ name }) => name)
+  expect(names).toEqual(expect.arrayContaining(['record.interrupted', 'guard.passed', 'command.done']))
   const events = await recordedEvents(recordOf(world), run.id)
   const done = ofName(events, 'action.done').map(({ action }) => action)
   expect(done).toEqual(['service.stop', 'service.start'])

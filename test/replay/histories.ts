@@ -41,6 +41,19 @@ export const stories: readonly Story[] = [
     },
   },
   {
+    name: 'member-down',
+    async play(world, name) {
+      const steps = [uses('stop', 'do', { host: 'h1' }), approve('consent', 'Go on?'), uses('start', 'do.more', { host: 'h1' })]
+      const services = { members: { m1: 'h1' }, changes: { do: 'stops', 'do.more': 'starts' } } as const
+      world.offer(program(name, steps, { cluster }), { cluster: name }, { services })
+      const handle = await world.start(name, { id: name, input: {}, memo: { by: 'ada' } })
+      await untilWaiting(handle)
+      await handle.executeUpdate('approve', { args: [{ by: 'ada' }] })
+      await handle.result()
+      return handle.workflowId
+    },
+  },
+  {
     name: 'announced',
     async play(world, name) {
       const announces = { events: ['waiting', 'reminder', 'answered', 'failed'], remindAfterMs: 300 } as const

@@ -148,6 +148,7 @@ const NOTEWORTHY_LAG = 100
 
 function stateOf(member: MemberStatus, now: number): string {
   const { healthy, reachable, isLeader, isLearner, version, lag, why, unreachableSinceMs } = member
+  if (member.outdated) return why
   if (!reachable) {
     const lasted = unreachableSinceMs === undefined ? '' : ` for ${elapsed(now - unreachableSinceMs)}`
     return `${member.serves === 'no' ? 'unreachable' : 'unknown'}${lasted}${afterColon(why)}`

@@ -18,6 +18,7 @@ import { abilitiesToStart, admissionEvent, checkedEvent } from './admit.ts'
 import { type Authority, findEntry, requirePermission } from './authority.ts'
 import { currentExecution } from './execution.ts'
 import type { LedgerEntry } from './ledger.ts'
+import { outageIn } from '../../dsl/util/outage.ts'
 
 /** Implements the `quorate.decision` activity. `tellEverybody` sends a notification to all channels. */
 export async function checkDecision(
@@ -51,7 +52,7 @@ export async function checkDecision(
   try {
     if (governs(policy)) await recordDecision(authority, policy, check, { by, signer, roles })
   } catch (error) {
-    if (error instanceof InputError) return { why: error.message }
+    if (error instanceof InputError && !outageIn(error)) return { why: error.message }
     throw error
   }
   const subject = approval?.harm ? harmText(approval.harm) : `the step ${step}`

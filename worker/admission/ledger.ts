@@ -5,6 +5,7 @@ import { parseStored } from '../../audit/record/sql.ts'
 import { StoreError } from '../../audit/record/store.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import type { OpenRecord } from '../record/open-record.ts'
+import { answered } from '../record/answered.ts'
 
 /** Trusted facts about a run. Only workers can write them. */
 export type LedgerEntry = Awaited<ReturnType<Ledger['read']>>
@@ -112,7 +113,7 @@ export class Ledger {
 
   async #orElse<Value>(work: (store: Archive) => Promise<Value>, fromMemory: Value): Promise<Value> {
     try {
-      return await work(await this.#record.archive())
+      return await answered(this.#record.archive().then(work))
     } catch (error) {
       if (this.#breakGlass && error instanceof StoreError) return fromMemory
       throw error

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { no, unknown, yes } from '../../activities/common/answer.ts'
-import { InputError, UnknownOutcomeError } from '../../activities/common/failure.ts'
+import { ActionError, InputError, UnknownOutcomeError } from '../../activities/common/failure.ts'
 import type { SharedInventory } from '../../activities/engine/action/action.ts'
 import type { Archive } from '../../audit/record/archive.ts'
 import { prepareAgainMessage } from '../../audit/record/notes.ts'
@@ -12,6 +12,8 @@ import { type InventoryFiles, loadInventoryFiles } from './inventory.ts'
 import { type CurrentInventory, joinInventory, requireAgreement } from './kept.ts'
 import { formerKeys } from './keys.ts'
 import { type InventoryLog, inventoryLog } from './log.ts'
+import { outageIn } from '../../dsl/util/outage.ts'
+import { answered } from '../record/answered.ts'
 
 export interface SharingOptions {
   /** Path of the inventory file or directory. */
@@ -21,7 +23,7 @@ export interface SharingOptions {
   /** If set, the worker continues with the last known changes while the audit log is unavailable. */
   readonly breakGlass?: string | undefined
   readonly say: (line: string) => void
-  /** How long a step waits for the audit log. Default 10 s. */
+  /** How long to retry a read of the audit log before throwing. Default 10 s. */
   readonly waitMs?: number
 }
 
@@ -51,9 +53,11 @@ export function shareInventory(options: SharingOptions): WorkerInventory {
     async canKeep() {
       try {
         const { notes, name } = await archive()
-        await log.read()
+        await answered(log.read())
         return (await notes.isReady()) ? yes : no(prepareAgainMessage(name))
       } catch (error) {
+        if (outageIn(error) && breakGlass === undefined)
+          throw new ActionError(messageOf(error), { cause: error })
         return unknown(messageOf(error))
       }
     },
@@ -62,7 +66,7 @@ export function shareInventory(options: SharingOptions): WorkerInventory {
       const change = changeBetween(contentOfTexts(before), contentOfTexts(after), { ...about, at })
       try {
         if (isWritten && !(await (await archive()).notes.isReady())) return
-        await log.add({ kind: 'change', ...change })
+        await answered(log.add({ kind: 'change', ...change }))
       } catch (error) {
         const failed = `Could not record in the audit log that ${about.says}. ${messageOf(error)}`
         if (!isWritten || breakGlass === undefined) throw new UnknownOutcomeError(failed, { cause: error })
@@ -122,7 +126,7 @@ function stateOf(current: CurrentInventory | undefined): string {
 async function patiently(log: InventoryLog, waitMs: number): Promise<readonly KeptChange[]> {
   for (const endMs = Date.now() + waitMs; ; await sleep(250)) {
     try {
-      return await log.read()
+      return await answered(log.read())
     } catch (error) {
       if (Date.now() >= endMs)
         throw new InputError(

@@ -6,6 +6,7 @@ import { type Recovery, recoveryLines } from '../../views/recovery.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
 import { asJson } from '../../audit/record/from-run.ts'
+import { downMembersIn } from '../../dsl/inventory/down-members.ts'
 
 /**
  * Runs older than this are not announced. Otherwise a new audit log would trigger a notification for every terminated
@@ -28,11 +29,19 @@ export async function announceTerminated(
   const { runbook, hash, cluster, title } = began
   const locked = cluster ?? (began.lock && lockLabel(began.lock))
   const recovery = began.recovers && (await readRecovery())
+  const down = await client.workflow
+    .getHandle(id)
+    .describe()
+    .then(
+      ({ memo }) => downMembersIn(memo?.['down']),
+      () => [],
+    )
   const request: NotifyRequest = {
     run: { id, key, runbook, hash, ...(cluster !== undefined && { cluster }) },
     event: 'failed',
     name: 'end',
     step: '',
+    down,
     text: `${title}${locked === undefined ? '' : ` (${locked})`}: terminated, started by ${identityText(began)}. ${[ended.message, ...(recovery ? recoveryLines(recovery) : [])].join('\n')}`,
   }
   await client.workflow

@@ -14,6 +14,8 @@ export interface NoticeBody {
   readonly runbook: string
   readonly cluster?: string
   readonly step: string
+  /** The members that the run has left out of service, if any. */
+  readonly down?: NotifyRequest['down']
   /** The notification ID. The same ID can arrive twice if the worker dies right after sending. */
   readonly id: string
   /** The problem that this notification opens or resolves, if it spans several runs. */

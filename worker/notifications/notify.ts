@@ -9,6 +9,7 @@ import { type NoticeChannel, type Channels, pagesOnFailure, wants } from './chan
 import { type NoticeBody, noticeFormats } from './notice-formats.ts'
 import { isRecord, own, recordOf } from '../../dsl/util/json.ts'
 import { authorityHint, messageOf } from '../../dsl/util/text.ts'
+import { downText } from '../../views/run/headline.ts'
 
 /** Base URLs for the links in notifications, where known. */
 export interface NoticeLinks {
@@ -43,12 +44,12 @@ export async function notifyChannels(
 }
 
 function bodyOf(
-  { run, step, text, event, name = step, problem = problemOfSeries(run.id, event) }: NotifyRequest,
+  { run, step, text, event, down = [], name = step, problem = problemOfSeries(run.id, event) }: NotifyRequest,
   { ui, recordUrl }: NoticeLinks,
 ): NoticeBody {
   const { id, key, runbook, cluster } = run
   return {
-    text: secrets.text(text),
+    text: secrets.text(down.length === 0 ? text : `${downText(down)} ${text}`),
     event: event ?? 'step',
     run: id,
     ...(ui !== undefined && { url: runPage(ui, id) }),
@@ -56,6 +57,7 @@ function bodyOf(
     runbook,
     ...(cluster !== undefined && { cluster }),
     step,
+    ...(down.length > 0 && { down }),
     id: `${key}/${name}`,
     ...(problem && { problem }),
     at: new Date().toISOString(),

@@ -2,11 +2,15 @@ import { join } from 'node:path'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import type { Archive } from '../../audit/record/archive.ts'
 import { prepareAgainMessage } from '../../audit/record/notes.ts'
-import { openStore } from '../../audit/record/open.ts'
+import { durationText } from '../../dsl/util/duration.ts'
+import { isPostgres, openStore } from '../../audit/record/open.ts'
 import { openRecordKey } from '../../audit/verify/record-key.ts'
 import type { SealKey } from '../../audit/verify/seal-key.ts'
 import type { Configuration } from '../settings/configuration.ts'
 import { openBufferedAuditLog } from './held-back.ts'
+import { answered } from './answered.ts'
+import { outlastOutage } from '../../activities/engine/execute/outage.ts'
+import { auditWaitMs } from '../../dsl/util/outage.ts'
 
 export type OpenRecord = Awaited<ReturnType<typeof openRecord>>
 
@@ -30,6 +34,7 @@ export async function openRecord(
   const key = async (): Promise<SealKey> => (sealKey ??= await openRecordKey(await archive(), auditKey, say))
   try {
     if (breakGlass === undefined) {
+      await awaitServer(audit, archive, say)
       await key()
       const { notes, name } = await archive()
       if (!(await notes.isReady()))
@@ -41,8 +46,8 @@ export async function openRecord(
   }
   const buffered = await openBufferedAuditLog({
     store: measured({
-      append: async (events) => (await archive()).append(events),
-      putBlob: async (content) => (await archive()).putBlob(content),
+      append: (events) => answered(archive().then((store) => store.append(events))),
+      putBlob: (content) => answered(archive().then((store) => store.putBlob(content))),
     }),
     directory: join(stateDirectory, 'audit'),
     ...(breakGlass !== undefined && { breakGlass }),
@@ -61,4 +66,18 @@ export async function openRecord(
       await closeStore()
     },
   }
+}
+
+/** Waits for a Postgres server that is down, so that a worker that restarts during an outage resumes its runs. */
+async function awaitServer(place: string, open: () => Promise<Archive>, say: (line: string) => void) {
+  if (!isPostgres(place)) return
+  let isSaid = false
+  await outlastOutage(open, {
+    waitMs: auditWaitMs,
+    signal: new AbortController().signal,
+    onProgress: ({ auditOutage }) => {
+      if (!isSaid) say(`Waiting up to ${durationText(auditWaitMs)} for the audit log. ${auditOutage}`)
+      isSaid = true
+    },
+  })
 }

@@ -47,6 +47,7 @@ export async function beginRun(request: LoadRequest, parts: WorkerParts): Promis
     ...checked,
     reach: reachOf({ ...begun, ...checked }, inventory),
     ...probe,
+    ...servicesOf(loaded, inventory, catalogue),
     ...(Object.hasOwn(loaded.program.actions, 'recover.survey') && { recovers: true }),
     ...(planId !== undefined && { plan: await readPlanPin(parts.client, planId, loaded) }),
   }
@@ -63,6 +64,20 @@ export async function beginRun(request: LoadRequest, parts: WorkerParts): Promis
   const recorded = await recordBeginning(admission, request, parts)
   if (pin?.lock !== undefined) await recordPlan(pin, request, environment)
   return recorded
+}
+
+function servicesOf(
+  loaded: Loaded,
+  { clusters }: Inventory,
+  catalogue: WorkerParts['catalogue'],
+): Pick<LoadedRun, 'services'> {
+  const { members } = own(clusters, clusterOf(loaded) ?? '') ?? {}
+  if (members === undefined || loaded.program.effect === 'read') return {}
+  const changes = Object.keys(loaded.program.actions).flatMap((name) => {
+    const change = catalogue.get(name)?.service
+    return change === undefined ? [] : [[name, change] as const]
+  })
+  return { services: { members, changes: Object.fromEntries(changes) } }
 }
 
 const mostNamed = 10

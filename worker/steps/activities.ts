@@ -1,9 +1,9 @@
 import { Context } from '@temporalio/activity'
 import { ApplicationFailure } from '@temporalio/common'
-import type { Action } from '../../activities/engine/action/action.ts'
+import type { Action, Progress } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
-import { type Attempt, executeAction } from '../../activities/engine/execute/execute.ts'
+import { type Attempt, awaitAdmission, executeAction } from '../../activities/engine/execute/execute.ts'
 import { InputError, refusalFields } from '../../activities/common/failure.ts'
 import { monitorCluster } from '../../activities/etcd/probe/monitor.ts'
 import type { Availability } from '../../views/availability.ts'
@@ -22,6 +22,7 @@ import type {
   FleetLoadRequest,
   HolderRequest,
   LoadRequest,
+  RunStatus,
 } from '../../workflows/contract/run-api.ts'
 import type {
   ActionRequest,
@@ -48,6 +49,12 @@ import { actionNamed, planningFor } from '../start/try-plan.ts'
 import { preflight } from '../start/preflight.ts'
 import { recordEvidence } from '../record/put-on-record.ts'
 import type { WorkerParts } from '../parts.ts'
+import { outlastOutage } from '../../activities/engine/execute/outage.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { outageIn } from '../../dsl/util/outage.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { withResponseTimeout } from '../monitoring/answer-within.ts'
+import { auditWaitOfActivity, retriedDuringOutage } from './audit-wait.ts'
 
 export interface ActivityOptions extends WorkerParts {
   /** Takes over the continuous backup of a cluster. */
@@ -125,10 +132,7 @@ function gatedActivities(options: ActivityOptions) {
           previewAction(actionNamed(catalogue, request.action), request, environment, cancellation()),
         ),
     ),
-    'quorate.preflight': gated(
-      (request: PreflightRequest) => gate.preflight(request),
-      (request) => withHeartbeat((signal) => preflight(request, options, signal)),
-    ),
+    'quorate.preflight': (request: PreflightRequest) => withRedaction(() => checkAhead(request, options)),
     'quorate.cluster': gated(
       ({ cluster, carries }: ClusterRequest) => gate.clusters([cluster], carries && (carries.key ?? '')),
       (request) => asInputFailure(() => takeClusterSnapshot(environment, request, cancellation())),
@@ -142,6 +146,20 @@ function gated<Input, Output>(
   work: (input: Input) => Promise<Output>,
 ) {
   return (input: Input) => withRedaction(() => check(input).then(() => work(input)))
+}
+
+/** Runs the preflight. After an outage of the audit log, all of its checks are repeated. */
+function checkAhead(request: PreflightRequest, options: ActivityOptions) {
+  return withHeartbeat((signal, onProgress) =>
+    outlastOutage(() => options.gate.preflight(request).then(() => preflight(request, options, signal)), {
+      waitMs: auditWaitOfActivity(),
+      signal,
+      onProgress,
+    }).catch((error: unknown) => {
+      signal.throwIfAborted()
+      throw outageIn(error) ? ApplicationFailure.nonRetryable(messageOf(error), 'ActionError') : error
+    }),
+  )
 }
 
 const cancellation = (): AbortSignal => Context.current().cancellationSignal
@@ -164,11 +182,17 @@ function activityFor(action: Action, options: ActivityOptions) {
   const { environment, gate, hooks = [] } = options
   return async (request: ActionRequest): Promise<Json> => {
     // Admission queries Temporal and the audit log, which can be slow.
-    const admitted = await withRedaction(() => withHeartbeat(() => gate.action(action, request)))
-    return withHooks(hooks, { action, request }, () => {
-      const attempt = { ...attemptOf(request, options), ...admitted }
-      return withRedaction(() => executeAction(action, request, environment, attempt)).catch(rethrow)
-    })
+    const attempt = attemptOf(request, options)
+    const admitted = await withRedaction(() =>
+      withHeartbeat((_signal, show) =>
+        awaitAdmission(action, attempt, show, () => gate.action(action, request)),
+      ),
+    )
+    return withHooks(hooks, { action, request }, () =>
+      withRedaction(() => executeAction(action, request, environment, { ...attempt, ...admitted })).catch(
+        rethrow,
+      ),
+    )
   }
 }
 
@@ -182,6 +206,16 @@ function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {
     ...(request.timeoutMs !== undefined && { timeoutMs: request.timeoutMs }),
     signal: withExplainedReason(context.cancellationSignal),
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
+    recordWaitMs: auditWaitOfActivity(),
+    ...(!request.ignoresCancel && {
+      isCancelRequested: () =>
+        withResponseTimeout(5000, () =>
+          client.workflow.getHandle(run, runId).query<RunStatus>('status'),
+        ).then(
+          ({ cancelRequested }) => cancelRequested,
+          () => false,
+        ),
+    }),
     whyUnlocked: (lock, signal) => whyUnlocked(client, { lock, run }, signal),
     lockedHosts: (signal) => readLockedHosts(client, run, signal),
     whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
@@ -211,11 +245,14 @@ async function beside(request: MonitorRequest, environment: Environment): Promis
   return monitorCluster(request, environment, attempt).catch(rethrow)
 }
 
-async function withHeartbeat<Result>(work: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+async function withHeartbeat<Result>(
+  work: (signal: AbortSignal, show: (progress: Progress) => void) => Promise<Result>,
+): Promise<Result> {
   const { signal, heartbeat } = heartbeats()
-  const timer = setInterval(heartbeat, 1000)
+  let shown: Progress | undefined
+  const timer = setInterval(() => heartbeat(shown), 1000)
   try {
-    return await work(signal).catch(rethrow)
+    return await work(signal, (progress) => (shown = progress)).catch(rethrow)
   } finally {
     clearInterval(timer)
   }
@@ -226,13 +263,18 @@ function heartbeats() {
   // Preserve the details from earlier attempts; see `attemptNumber`.
   return {
     signal: context.cancellationSignal,
-    heartbeat: () => context.heartbeat(context.info.heartbeatDetails),
+    heartbeat: (progress?: Progress) =>
+      context.heartbeat(
+        progress
+          ? secrets.json({ ...recordOf(context.info.heartbeatDetails), ...progress })
+          : context.info.heartbeatDetails,
+      ),
   }
 }
 
 async function asInputFailure<Result>(work: () => Promise<Result>): Promise<Result> {
   try {
-    return await work()
+    return await retriedDuringOutage(work)
   } catch (error) {
     if (!(error instanceof InputError)) throw withoutSecrets(error)
     throw ApplicationFailure.create({

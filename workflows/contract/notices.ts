@@ -1,4 +1,5 @@
 import type { Notice, RunIdentity } from './ports.ts'
+import type { DownMember } from '../../dsl/inventory/down-members.ts'
 
 /**
  * The reason for a notification. `step`: a `notify` step. `answered`: the run is no longer waiting. `failed`: any
@@ -16,6 +17,8 @@ export interface NotifyRequest extends Omit<Notice, 'summary'> {
   readonly event?: Exclude<NoticeEvent, 'step'>
   /** Distinguishes this notification from others in the same run. Defaults to the step. */
   readonly name?: string
+  /** The members that the run has left out of service. The notification starts with them. */
+  readonly down?: readonly DownMember[]
   /** A problem that spans several runs and has a single alert. */
   readonly problem?: { readonly key: string; readonly isOver: boolean }
 }

@@ -148,7 +148,7 @@ export type GateCall = PollCondition
  * which then means `kept`. `timeoutMs` defaults to the action's timeout. `approvals` is set under a policy, but a
  * worker that admits runs reads the approvals from the audit log instead.
  */
-export interface ActionRequest extends Partial<Omit<ActionCall, 'action' | 'ignoresCancel'>> {
+export interface ActionRequest extends Partial<Omit<ActionCall, 'action'>> {
   readonly run: RunIdentity
   readonly step: string
   readonly with: Values
@@ -180,7 +180,7 @@ export interface StepProblem {
   readonly kind: FailureKind
   /** Describes what happened, where, and what to do next. */
   readonly message: string
-  /** Identifies the cause of a refusal: a guard, a precondition or a `RefusalCode`. */
+  /** Identifies the cause of a refusal (a guard, a precondition or a `RefusalCode`), or an audit log outage. */
   readonly code?: string
 }
 

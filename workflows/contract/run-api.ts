@@ -26,6 +26,7 @@ import type {
 } from './ports.ts'
 import type { Announcing } from './notices.ts'
 import type { Fingerprint, Reach, RunBasis } from './plan.ts'
+import type { DownMember, Services } from '../../dsl/inventory/down-members.ts'
 
 /** The contract between workflows, worker and clients: updates, queries, memos, results and activities. Types only. */
 
@@ -140,6 +141,8 @@ export interface RunStatus extends NamedUser {
   /** The channels that could not be notified of a question or the outcome, with the last error for each. */
   readonly untold?: NoticeResult['failed']
   readonly decisions?: Offered
+  /** The members that this run has taken out of service and has not seen healthy since. */
+  readonly down?: readonly DownMember[]
   /** The members, as observed by the last step that read them. */
   readonly sight?: ClusterStatus
   /** Set once the probe has finished. Until then, the measurements are in the heartbeat of `quorate.probe`. */
@@ -351,6 +354,8 @@ export interface LoadedRun extends RunBasis {
   readonly taskTimeoutMs?: number
   /** True if the program may recover a cluster. Missing in runs that predate `quorate.recovery`. */
   readonly recovers?: true
+  /** Set if the run changes a cluster. Older runs lack it, and treat every disruption alike. */
+  readonly services?: Services
   /** Missing in runs that predate automatic notifications. */
   readonly announces?: Announcing
   /** The `PlanPin` for `LoadRequest.planId`. */

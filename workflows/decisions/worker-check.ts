@@ -21,7 +21,12 @@ export async function checkDecisionWithWorker(
       scheduleActivity<DecisionVerdict>('quorate.decision', [request], {
         summary: `check "${check.decision}" against the policy`,
         startToCloseTimeout: '30s',
-        retry: { initialInterval: '300ms', maximumAttempts: 4 },
+        // Nobody is there to resend an advance approval, so its retries outlast an outage of the audit log.
+        retry: {
+          initialInterval: '300ms',
+          maximumInterval: '10s',
+          maximumAttempts: check.update === '' ? 40 : 4,
+        },
       }),
     )
     return why

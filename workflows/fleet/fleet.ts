@@ -26,6 +26,7 @@ import { openSession } from '../run/open-session.ts'
 import type { RunSession } from '../run/run-session.ts'
 import { messageOf, present } from '../../dsl/util/text.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
+import { auditWaitMs } from '../../dsl/util/outage.ts'
 
 type FleetActivities = { readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded> }
 
@@ -116,7 +117,7 @@ async function runAndCheck(session: RunSession, fleet: FleetLoaded, one: Cluster
   one.endedMs = Date.now()
 }
 
-async function runOn({ identity }: RunSession, fleet: FleetLoaded, one: Cluster): Promise<void> {
+async function runOn({ identity, members }: RunSession, fleet: FleetLoaded, one: Cluster): Promise<void> {
   const { cluster, run: workflowId } = one
   const { loaded, inputs } = fleet
   const memo: RunMemo = { by: loaded.by, wait: true, fleet: identity.id, hash: loaded.hash }
@@ -129,7 +130,7 @@ async function runOn({ identity }: RunSession, fleet: FleetLoaded, one: Cluster)
     parentClosePolicy: ParentClosePolicy.ABANDON,
     staticSummary: `${fleet.runbook} on ${cluster}`,
   })
-  await child.result()
+  await members.follow(workflowId, child.result())
 }
 
 /** Waits until the cluster is healthy and stays healthy. Throws if it does not. */
@@ -139,7 +140,7 @@ async function checkHealth(session: RunSession, { health }: FleetLoaded, cluster
     const request: ActionRequest = { run: session.identity, step, with: { cluster }, gate, undo: false }
     return scheduleActivity<Json>(health.action, [request], {
       summary: `${cluster}: check health`,
-      startToCloseTimeout: gate.timeoutMs + graceMs,
+      startToCloseTimeout: gate.timeoutMs + auditWaitMs + graceMs,
       heartbeatTimeout: '30s',
       cancellationType: ActivityCancellationType.TRY_CANCEL,
       retry: { initialInterval: '200ms', maximumInterval: '10s', maximumAttempts: 10 },

@@ -317,7 +317,9 @@ export class Incident {
     let end: RemedyOutcome | undefined
     this.runs.push(id)
     const run = async () => {
-      void runRemedy(planned, id, { ...memo, reason, thread }).then((ended) => (end = ended))
+      void session.members
+        .follow(id, runRemedy(planned, id, { ...memo, reason, thread }))
+        .then((ended) => (end = ended))
       await condition(() => end !== undefined || session.cancelRequested)
       if (end === undefined)
         throw cancelled(`Cancelled. Run ${id} is still in progress. To stop it, cancel it separately.`)

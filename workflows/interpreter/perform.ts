@@ -22,6 +22,7 @@ import { type Direction, isEffect, type Run, type StepWithBody } from './run.ts'
 import { reachable, waitMsOf } from './wait.ts'
 import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
 import { defined, type Json, mapValues, type Values } from '../../dsl/util/json.ts'
+import { auditOutageCode } from '../../dsl/util/outage.ts'
 
 export type LeafStep = Exclude<Step, StepWithBody | NotifyStep>
 
@@ -86,7 +87,10 @@ export class Performer {
     }
   }
 
-  /** Retries failures but not refusals, because the same guard or check would refuse again. */
+  /**
+   * Retries failures but not refusals, because the same guard or check would refuse again. A step that gave up on the
+   * audit log has already waited.
+   */
   async #call(step: Step, context: StepContext, call: ActionCall, retry: RetrySpec): Promise<Json> {
     let waitMs = retry.intervalMs
     for (let attempt = 1; ; attempt++) {
@@ -95,7 +99,7 @@ export class Performer {
       } catch (error) {
         if (!(error instanceof StepFailure) || error.kind === 'refused') throw error
         if (isEffect(this.#run.program, step)) this.#run.memory.keepTried(call.step, error.kind)
-        if (attempt >= retry.attempts) throw error
+        if (attempt >= retry.attempts || error.code === auditOutageCode) throw error
         await this.#waitForRetry(call, waitMs, `attempt ${attempt + 1} of ${retry.attempts}`, error.message)
         waitMs *= retry.backoff
       }

@@ -30,7 +30,14 @@ type Announcement = Required<Pick<NotifyRequest, 'event' | 'name' | 'step' | 'te
 
 /** Sends a notification. A delivery failure does not affect the run. */
 async function announce(session: RunSession, announcement: Announcement, summary: string): Promise<void> {
-  const request = { run: session.identity, ...announcement, text: shortened(announcement.text, 4000) }
+  const { down } = session
+  const isOver = announcement.event === 'answered' || announcement.event === 'done'
+  const request = {
+    run: session.identity,
+    ...announcement,
+    text: shortened(announcement.text, 4000),
+    ...(down.length > 0 && !isOver && { down }),
+  }
   try {
     const { failed } = await notify(request, rowText(summary))
     for (const { channel, reason } of failed) session.untold.set(channel, reason)

@@ -15,9 +15,10 @@ import type { StepView, Waiting } from '../contract/ports.ts'
 import type { RunStatus } from '../contract/run-api.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import { paragraphsOf } from './markdown-lines.ts'
+import { downText } from '../../views/run/headline.ts'
 
 export interface ChecklistInput
-  extends Pick<RunStatus, 'title' | 'view' | 'paused' | 'queuedBehind'>, Partial<Person> {
+  extends Pick<RunStatus, 'title' | 'view' | 'paused' | 'queuedBehind' | 'down'>, Partial<Person> {
   readonly reason?: string | undefined
   readonly reportUrl?: string | undefined
   readonly reach?: RunStatus['reach']
@@ -34,13 +35,15 @@ export interface ChecklistInput
 }
 
 /**
- * Renders a run's state as Markdown for the workflow's current details, with any question first. Maximum size is about
- * 40 kB.
+ * Renders a run's state as Markdown for the workflow's current details, starting with any members that are down and any
+ * question. Maximum size is about 40 kB.
  */
 export function checklist(input: ChecklistInput): string {
   const { view, paused, outcome, consoleUrl, recovery = [], availability = [], outputs = [] } = input
   const question = view.waiting && questionView(view.waiting)
+  const { down = [] } = input
   const parts = present([
+    down.length > 0 && outcome === undefined && `**${escaped(downText(down), longText)}**`,
     `**${escaped(input.title)}**: ${phaseAppearances[view.phase].word}`,
     ...(question ? paragraphsOf([title(question.title), ...question.lead, text(question.how)]) : []),
     consoleUrl !== undefined &&

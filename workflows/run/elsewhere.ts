@@ -14,7 +14,7 @@ export async function quorateActivity(request: ElsewhereRequest): Promise<Json> 
   if (!isNotice && patched('workers-admit-activities'))
     await scheduleActivity('quorate.ticket', [request], {
       startToCloseTimeout: '30s',
-      retry: { initialInterval: '500ms', maximumInterval: '10s', maximumAttempts: 30 },
+      retry: { initialInterval: '500ms', maximumInterval: '10s', maximumAttempts: 40 },
     })
   return scheduleActivity<Json>(activity, [input], {
     taskQueue: queue,

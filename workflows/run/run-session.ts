@@ -1,5 +1,5 @@
 import { setCurrentDetails, upsertMemo, type WorkflowInfo } from '@temporalio/workflow'
-import type { ClusterStatus, MemberStatus } from '../../dsl/inventory/member-status.ts'
+import type { DownMember } from '../../dsl/inventory/down-members.ts'
 import type { Person } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
@@ -32,6 +32,7 @@ import { PhasePublisher } from './phase-publisher.ts'
 import { askedEntry, withTerms } from './questions.ts'
 import { memoOf } from './run-memo.ts'
 import { untilAllWait } from './turns.ts'
+import { RunMembers } from './run-members.ts'
 
 /** The state of one run, shared by the workflow and its update and query handlers. */
 export class RunSession implements Decidable {
@@ -54,7 +55,7 @@ export class RunSession implements Decidable {
   #asked = 0
   #given: readonly Decision[] = []
   readonly journal: Journal
-  #clusterStatus: ClusterStatus | undefined
+  readonly members = new RunMembers(this, () => this.#writeDetails())
   /** The measurements that are available at the end of the run. */
   figures: Pick<RunStatus, 'availability' | 'recovery'> = {}
   #outputs: readonly string[] | undefined
@@ -244,9 +245,8 @@ export class RunSession implements Decidable {
     this.#refresh()
   }
 
-  /** Stores the members that a step has read. */
-  saw(members: readonly MemberStatus[] | undefined): void {
-    if (members !== undefined) this.#clusterStatus = { atMs: Date.now(), members }
+  get down(): readonly DownMember[] {
+    return this.members.down
   }
 
   measured(figures: RunSession['figures']): void {
@@ -270,7 +270,8 @@ export class RunSession implements Decidable {
         untold: [...this.untold].map(([channel, reason]) => ({ channel, reason })),
       }),
       decisions: offered(this),
-      ...(this.#clusterStatus ? { sight: this.#clusterStatus } : {}),
+      ...(this.down.length > 0 && { down: this.down }),
+      ...defined({ sight: this.members.sight }),
       ...this.figures,
     }
   }
@@ -312,6 +313,7 @@ export class RunSession implements Decidable {
       checklist({
         title: this.title,
         view: this.#viewNow,
+        down: this.down,
         ...this.startedBy,
         reason: memoOf().reason,
         outputs: this.#outputs,

@@ -40,6 +40,7 @@ import type { RunSession } from './run-session.ts'
 import { type HandOver, TemporalPorts } from './temporal-ports.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 import { nextLines, outputLines } from './markdown-lines.ts'
+import type { DownMember } from '../../dsl/inventory/down-members.ts'
 
 /** The data that one execution of a run passes to the next. */
 export interface Carried {
@@ -51,6 +52,7 @@ export interface Carried {
   readonly journal?: CarriedJournal
   /** The availability so far, if it is measured. */
   readonly measured?: Availability
+  readonly down?: readonly DownMember[]
 }
 
 type LoadActivities = { readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun> }
@@ -89,6 +91,7 @@ async function run(
   const override = overrideOf()
   const first = before ?? (await firstCarried(session, given))
   session.load(first.loaded, first.cluster)
+  session.members.restore(first.down)
   void keepEvidence(session)
   const { announces, plan, recovers, lock, refusal } = first.loaded
   if (lock !== undefined) upsertMemo({ lock: lockLabel(lock) })
@@ -211,7 +214,13 @@ function handOverOf(
   monitor: Monitor | undefined,
 ): HandOver {
   const handedOver = (state: RunState, measured?: Availability) =>
-    packed({ ...carried, state, ...(measured && { measured }), journal: session.journal.carried() })
+    packed({
+      ...carried,
+      state,
+      ...(measured && { measured }),
+      ...((carried.down ?? session.down.length > 0) && { down: session.down }),
+      journal: session.journal.carried(),
+    })
   const continued = makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })
   return {
     canContinueAsNew: (state) => canBeHandedOver(input, handedOver(state)),

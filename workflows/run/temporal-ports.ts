@@ -7,7 +7,6 @@ import {
   scheduleActivity,
   sleep,
 } from '@temporalio/workflow'
-import { membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import { actionErrorTypes, stepFailure } from './activity-failure.ts'
@@ -36,6 +35,7 @@ import { runPreflight } from './preflight-activity.ts'
 import type { RunSession } from './run-session.ts'
 import { Turns } from './turns.ts'
 import { shortened } from '../../dsl/util/text.ts'
+import { auditWaitMs } from '../../dsl/util/outage.ts'
 
 /** Passes a run's state to its next execution. */
 export interface HandOver {
@@ -115,15 +115,18 @@ export class TemporalPorts implements Ports {
     const isRead = this.#loaded.program.actions[call.action]?.effect === 'read'
     const schedule = (): Promise<Json> =>
       scheduleActivity(call.action, [requestOf(this.#session.identity, call)], this.#activity(call, isRead))
+    const tracked = this.#session.members.track(call)
     try {
       const output = await (isRead && call.ignoresCancel !== true
         ? interruptible(this.#session, schedule)
         : schedule())
-      this.#session.saw(membersIn(output))
+      tracked.done(output)
       return output
     } catch (error) {
-      if (error instanceof ActivityFailure) throw stepFailure(error, isRead)
-      throw error
+      if (!(error instanceof ActivityFailure)) throw error
+      const failure = stepFailure(error, isRead)
+      tracked.failed(failure)
+      throw failure.code === 'cancelled' && this.#session.cancelRequested ? new RunCancelled() : failure
     }
   }
 
@@ -224,7 +227,7 @@ export class TemporalPorts implements Ports {
   #activity(call: ActionCall, isRead: boolean): Parameters<typeof scheduleActivity>[2] {
     return {
       summary: call.summary,
-      startToCloseTimeout: (call.gate?.timeoutMs ?? 0) + call.timeoutMs + graceMs,
+      startToCloseTimeout: (call.gate?.timeoutMs ?? 0) + call.timeoutMs + auditWaitMs + graceMs,
       heartbeatTimeout: this.#loaded.heartbeatTimeoutMs,
       cancellationType: isRead
         ? ActivityCancellationType.TRY_CANCEL
@@ -236,7 +239,7 @@ export class TemporalPorts implements Ports {
 
 /** Builds the input for an action's activity. */
 export function requestOf(run: RunIdentity, call: ActionCall): ActionRequest {
-  const { action: _action, ignoresCancel: _ignoresCancel, ...request } = call
+  const { action: _action, ...request } = call
   return { run, ...request }
 }
 

@@ -14,6 +14,7 @@ import { InputError } from '../../common/failure.ts'
 import type { HttpAnswer, HttpRequest } from '../../common/http/client.ts'
 import type { ProgramResult, LocalCommand } from '../../common/run-program.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { ServiceChange } from '../../../dsl/inventory/down-members.ts'
 
 /** The clients that the built-in system (etcd) adds to every context, using TypeScript declaration merging. */
 // oxlint-disable-next-line typescript/no-empty-object-type, typescript/no-empty-interface -- see above
@@ -116,6 +117,8 @@ export interface Progress {
   readonly text: string
   /** Set while the condition of a gate is true. */
   readonly holds?: true
+  /** Set while the step waits for the audit log: why it is unavailable. */
+  readonly auditOutage?: string
   readonly done?: number
   readonly total?: number
   readonly unit?: 'bytes' | 'members' | 'entries'
@@ -138,6 +141,8 @@ export interface Action extends ActionSpec {
    * input.
    */
   readonly complete?: (given: Values, input?: Values) => Json
+  /** What the action does to the members that its input names, so that a run can say which ones it has stopped. */
+  readonly service?: ServiceChange
   /** Set for a custom action, which a user defined in a file. */
   readonly ofUser?: true
   /** For a custom action: the inputs whose values are checked at the start of a run. */
@@ -242,7 +247,16 @@ export interface DataCopy {
 
 export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> extends Pick<
   Action,
-  'name' | 'title' | 'doc' | 'effect' | 'subject' | 'example' | 'complete' | 'typedByStep' | 'opaque'
+  | 'name'
+  | 'title'
+  | 'doc'
+  | 'effect'
+  | 'subject'
+  | 'example'
+  | 'complete'
+  | 'typedByStep'
+  | 'opaque'
+  | 'service'
 > {
   readonly input: In
   readonly output: Out
@@ -280,6 +294,7 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     output: z.toJSONSchema(output) as JsonSchema,
     timeoutMs: definition.timeoutMs ?? 60_000,
     retry: definition.retry ?? (effect === 'read' ? readRetry : effectRetry),
+    ...(definition.service && { service: definition.service }),
     ...(definition.complete && { complete: definition.complete }),
     ...(definition.typedByStep && { typedByStep: definition.typedByStep }),
     // If the step declares the output type, the step also defines what the action does.

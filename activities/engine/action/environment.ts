@@ -14,7 +14,7 @@ export interface Environment {
   readonly runs?: RecordedRuns | undefined
   /** Redacts secrets before writing. */
   readonly record: RecordPort
-  /** How long to keep retrying when an event cannot be written. Default 10 s. */
+  /** How long a step waits while the audit log is unavailable. Default 5 min. */
   readonly recordWaitMs?: number | undefined
   /** Returns the connections to an inventory's hosts. Connections are reused until the host settings change. */
   hosts(inventory: Inventory): Hosts

@@ -35,7 +35,7 @@ export function redactedRecord(record: RecordPort): RecordPort {
   }
 }
 
-/** Records what one attempt at an action does. */
+/** Records what an attempt at an action does, until it ends or is interrupted by a failed write. */
 export interface Recorder {
   /**
    * Returns a factory for the events about one operation, such as a command. The IDs of these events share one sequence
@@ -54,9 +54,7 @@ export interface Recorder {
    * waits for the disk.
    */
   later(entry: RecordEntry): Promise<void>
-  /** Records the end of the attempt, with retries. Returns the error if that fails. */
-  last(entries: readonly RecordEntry[]): Promise<unknown>
-  /** Marks the attempt as having made a change that is not recorded as an event. */
+  /** Marks the attempt as having made a change that is not recorded as an event. Throws if the attempt must stop. */
   touch(): void
   /** The error that requires the attempt to stop, if any. */
   readonly stopped: RecordError | undefined
@@ -79,12 +77,9 @@ export interface RecordEntry {
 /** Thrown when the audit log cannot be written. The attempt must then stop. */
 export class RecordError extends Error {
   override readonly name = 'RecordError'
-  /** True if the attempt may already have changed something. */
-  readonly touched: boolean
 
-  constructor(cause: unknown, touched: boolean) {
+  constructor(cause: unknown) {
     super(`The audit log cannot be written: ${whyOf(cause)}`, { cause })
-    this.touched = touched
   }
 }
 

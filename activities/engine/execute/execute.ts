@@ -32,6 +32,8 @@ import { type ActionEnd, recordedCall, type RecordedCall } from './recorded-call
 import { withinTime } from '../../common/within-time.ts'
 import { workerFiles } from './worker-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
+import { auditOutageCode, auditWaitMs, type Outage, outageIn } from '../../../dsl/util/outage.ts'
+import { cancelledFailure, type OutageWait, outlastOutage, stoppedFailure } from './outage.ts'
 
 /** One attempt at an action. */
 export interface Attempt extends HeldLocks {
@@ -48,6 +50,10 @@ export interface Attempt extends HeldLocks {
   heartbeat(progress: Json): void
   /** Returns the approvals of the run. Default: those in the request. */
   readonly approvals?: (needed: Harm) => Promise<RunApprovals | undefined>
+  /** How long to wait for the audit log. Default: the environment's setting. */
+  readonly recordWaitMs?: number
+  /** Returns true if the run was cancelled. Missing if cancellation does not stop this step. */
+  readonly isCancelRequested?: () => Promise<boolean>
   readonly tryPlan?: TryPlan
   /** Runs an activity on external workers. */
   readonly callExternalActivity?: (call: ExternalActivityCall, signal: AbortSignal) => Promise<Json>
@@ -55,8 +61,9 @@ export interface Attempt extends HeldLocks {
 
 /**
  * Runs an action, or polls it as a gate. Validates the input, runs the probe and the guards, enforces the timeout and
- * records everything. A change is made only after it has been recorded. Converts errors to non-retryable Temporal
- * failures; see `toFailure`. Throws the signal's reason if the attempt was cancelled.
+ * records everything. A change is made only after it has been recorded. After an outage of the audit log, the action
+ * starts again, as it does after a worker has died. Converts errors to non-retryable Temporal failures; see
+ * `toFailure`. Throws the signal's reason if the attempt was cancelled.
  */
 export async function executeAction(
   action: Action,
@@ -65,20 +72,102 @@ export async function executeAction(
   attempt: Attempt,
 ): Promise<Json> {
   const heartbeat = startHeartbeat(attempt)
-  const record = recordedCall({ action, request, environment, attempt })
+  const wait = waitOf(attempt, heartbeat.show, environment.recordWaitMs)
+  const record = recordedCall({ action, request, environment, attempt, wait })
   try {
-    const ended = await execute({ action, request, environment, attempt, record, onProgress: heartbeat.show })
-    await record.ended(ended)
-    return ended.output
-  } catch (error) {
-    if (attempt.signal.aborted) {
-      await record.cancelled(messageOf(error))
-      throw attempt.signal.reason
-    }
-    const known = classifyError(action, record.stopped() ?? error)
-    throw toFailure(await record.failed(kinds[known.name], known))
+    return await executeRecorded({
+      action,
+      request,
+      environment,
+      attempt,
+      record,
+      onProgress: heartbeat.show,
+    })
   } finally {
     heartbeat.stop()
+  }
+}
+
+const waitOf = (
+  attempt: Attempt,
+  onProgress: OutageWait['onProgress'],
+  waitMs = auditWaitMs,
+): OutageWait => ({
+  waitMs: attempt.recordWaitMs ?? waitMs,
+  signal: attempt.signal,
+  onProgress,
+})
+
+async function executeRecorded(execution: ActionExecution): Promise<Json> {
+  const { action, attempt, record } = execution
+  let outage: Outage | undefined
+  for (let outages = 0; ; outages++) {
+    try {
+      if (outage) await resume(execution, outage)
+      const ended = await execute(execution)
+      await record.ended(ended)
+      return ended.output
+    } catch (error) {
+      if (attempt.signal.aborted) {
+        await record.cancelled(messageOf(error))
+        throw attempt.signal.reason
+      }
+      const cause = record.causeOf(error)
+      const interrupted = outageIn(cause)
+      const known = interrupted
+        ? stoppedFailure(action.name, cause, record.touched)
+        : classifyError(action, cause)
+      outage = interrupted ?? (await record.failed(kinds[known.name], known))
+      if (outage === undefined || outages >= mostOutages || isCancellation(known))
+        throw toFailure(known, record.gaveUp || interrupted !== undefined)
+    }
+  }
+}
+
+/** Stops a step from starting over forever if the audit log keeps failing. */
+const mostOutages = 20
+
+const isCancellation = (error: Classified): boolean => refusalFields(error).code === 'cancelled'
+
+/** Waits until the audit log can be written and the inventory changes in it can be read. */
+async function resume(execution: ActionExecution, outage: Outage): Promise<void> {
+  const { action, environment, attempt, record, onProgress } = execution
+  await record.resume(outage, async (write) => {
+    if (!record.touched) await refuseIfCancelled(action, attempt)
+    await write()
+    await environment.inventory()
+  })
+  onProgress({ text: '' })
+}
+
+/** Prevents a change from starting minutes after its run was cancelled. The run itself interrupts a read. */
+async function refuseIfCancelled(
+  { name, effect }: Pick<Action, 'name' | 'effect'>,
+  attempt: Attempt,
+): Promise<void> {
+  if (effect !== 'read' && (await attempt.isCancelRequested?.())) throw cancelledFailure(name)
+}
+
+/** Runs the admission check of an action, waiting if it needs the audit log. Fails in the same way as the action. */
+export async function awaitAdmission<Value>(
+  action: Pick<Action, 'name' | 'effect'>,
+  attempt: Attempt,
+  onProgress: OutageWait['onProgress'],
+  admit: () => Promise<Value>,
+): Promise<Value> {
+  const touched = attempt.number > 1 && action.effect !== 'read'
+  try {
+    return await outlastOutage(
+      async (isRetry) => {
+        if (isRetry && !touched) await refuseIfCancelled(action, attempt)
+        return admit()
+      },
+      waitOf(attempt, onProgress),
+    )
+  } catch (error) {
+    attempt.signal.throwIfAborted()
+    if (outageIn(error)) throw toFailure(stoppedFailure(action.name, error, touched), true)
+    throw error instanceof RefusedError ? toFailure(error) : error
   }
 }
 
@@ -86,13 +175,20 @@ export async function executeAction(
  * Converts an error to a non-retryable Temporal failure. `type` is the error class, and `details[0]` contains the
  * failure kind.
  */
-function toFailure(error: Classified): ApplicationFailure {
+function toFailure(error: Classified, isOutage = false): ApplicationFailure {
   const needs = error instanceof RefusedError ? error.needs : undefined
   return ApplicationFailure.create({
     message: error.message,
     type: error.name,
     nonRetryable: true,
-    details: [{ kind: kinds[error.name], ...refusalFields(error), ...(needs && { needs }) }],
+    details: [
+      {
+        kind: kinds[error.name],
+        ...(isOutage && { code: auditOutageCode }),
+        ...refusalFields(error),
+        ...(needs && { needs }),
+      },
+    ],
     cause: error,
   })
 }
@@ -210,8 +306,9 @@ function timedOut({ name, effect }: Action, ms: number): () => Error {
 
 async function contextFor(execution: ActionExecution, signal: AbortSignal): Promise<ActionContext> {
   const { request, environment, attempt, action, record, onProgress } = execution
+  const { recorder } = record
   const inventory = await environment.inventory()
-  const repeated = attempt.number > 1
+  const repeated = attempt.number > 1 || record.touched
   const { shared } = environment
   const own: OwnParts = {
     run: request.run,
@@ -223,34 +320,39 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
     signal,
     progress: onProgress,
     program: async (program) => {
+      if (!program.reads) recorder.touch()
       if (program.reads || !repeated) return runProgram(program, signal)
       throw new UnknownOutcomeError(
         `${action.name} was running on a worker that died. Check what it did, then retry or skip the step.`,
       )
     },
     callExternalActivity: async (call) => {
+      if (action.effect !== 'read') recorder.touch()
       if (attempt.callExternalActivity) return attempt.callExternalActivity(call, signal)
       throw new InputError('External activities require Temporal.')
     },
     isRepeated: repeated,
     ...(attempt.tryPlan && { tryPlan: attempt.tryPlan }),
-    http: (asked) => environment.http(asked, signal),
+    http: async (asked) => {
+      if (!asked.reads) recorder.touch()
+      return environment.http(asked, signal)
+    },
     files: {
       async replace(...given) {
-        record.touch()
+        recorder.touch()
         await workerFiles.replace(...given)
       },
       shared: shared && {
         ...shared,
         async keep(edit) {
-          record.touch()
+          recorder.touch()
           await shared.keep(edit)
         },
       },
     },
-    ...environment.system.clients(inventory, record.recorder),
+    ...environment.system.clients(inventory, recorder),
   }
-  const onCommand = commandObserver(record.recorder, action)
+  const onCommand = commandObserver(recorder, action)
   return completeContext(environment, own, { attempt: attempt.id, repeated, signal, onCommand })
 }
 

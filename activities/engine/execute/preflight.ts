@@ -11,6 +11,7 @@ import { classifyError } from './execute.ts'
 import { checkableNow, earlierChanges, isTouchedBy } from './preflight-order.ts'
 import { createReadingContext } from './reading-context.ts'
 import type { SharedReads } from './shared-reads.ts'
+import { outageIn } from '../../../dsl/util/outage.ts'
 
 export interface Preflight {
   readonly run: RunIdentity
@@ -80,7 +81,7 @@ async function checkChange(
   return isDone.is === 'yes' ? yes : answer
 }
 
-/** Runs a check in a read-only context. Returns `unknown` if the check fails or times out. */
+/** Runs a check in a read-only context. Returns `unknown` if the check fails or times out. Throws an audit log outage. */
 async function answerOf(
   { name }: Action,
   { step, quorum }: UpcomingChange,
@@ -98,6 +99,7 @@ async function answerOf(
     )
   } catch (error) {
     signal.throwIfAborted()
+    if (outageIn(error)) throw error
     if (error instanceof InputError || error instanceof RefusedError) return no(error.message)
     return unknown(
       `Could not determine whether this step can run: ${classifyError({ name, effect: 'read' }, error).message}`,

@@ -4,9 +4,11 @@ import type { Json } from '../../../dsl/program/program.ts'
 import type { ActionRequest, FailureKind } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
 import { asJson } from '../../common/as-json.ts'
-import { ActionError, refusalFields, UnknownOutcomeError } from '../../common/failure.ts'
-import { type Recorded, createRecorder } from './recorder.ts'
-import { type RecordEntry, type Recorder, whyOf } from '../action/record.ts'
+import { ActionError, refusalFields, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import { attemptLog, type Recorded, createRecorder } from './recorder.ts'
+import { type RecordEntry, RecordError, whyOf } from '../action/record.ts'
+import { type Outage, outageIn } from '../../../dsl/util/outage.ts'
+import { outageAdvice, type OutageWait, outlastOutage, refusedMidway, stoppedFailure } from './outage.ts'
 
 export interface ActionEnd {
   readonly name: 'action.done' | 'action.found'
@@ -18,75 +20,119 @@ export type RecordedCall = ReturnType<typeof recordedCall>
 interface Call extends Recorded {
   readonly action: Pick<Action, 'name' | 'effect'>
   readonly request: ActionRequest
+  readonly wait: OutageWait
 }
 
 /** Records one attempt at an action from start to finish. */
 export function recordedCall(call: Call) {
-  const { action, request } = call
-  const record = createRecorder(call)
-  const entry = record.entries()
+  const { action, request, wait } = call
+  const log = attemptLog(call)
+  let recorder = createRecorder(log)
+  let entry = log.entries()
   const startMs = performance.now()
   const begun = entry('action.begun', beginning(call))
   let polls = 0
   let writableAt: string | undefined
   let written = false
   let finished = false
+  let gaveUp = false
+  let isResumedMidway = false
   const took = () => ({
     ms: Math.round(performance.now() - startMs),
     ...(request.gate && { polls }),
     ...(writableAt !== undefined && { writableAt }),
   })
   /** Records the end of the attempt. For a read, also records the start. */
-  const finish = (end: RecordEntry): Promise<unknown> => {
-    finished = true
-    return record.last(written ? [end] : [begun, end])
+  const writeEnd = (end: RecordEntry) => log.write(written ? [end] : [begun, end])
+  const outlast = (work: () => Promise<unknown>) =>
+    outlastOutage(work, wait).catch((error: unknown) => {
+      gaveUp = outageIn(error) !== undefined
+      throw error
+    })
+  /**
+   * Records the end, and returns the error if that fails. If something was changed, waits out an outage. Otherwise the
+   * result would be out of date after the wait, so the action has to run again.
+   */
+  const finish = async (end: RecordEntry, changed = log.touched): Promise<unknown> => {
+    const writing = changed ? outlast(() => writeEnd(end)) : writeEnd(end)
+    const why = await writing.then(() => undefined).catch((error: unknown) => error)
+    finished = changed || outageIn(why) === undefined
+    return why
   }
-  const stopped = () => record.stopped && stoppedFailure(action.name, record.stopped)
   return {
-    recorder: record,
-    /** Returns the failure of an attempt that had to stop, even if the action's own code ignored the error. */
-    stopped,
+    get recorder() {
+      return recorder
+    },
+    /** True if the attempt may have changed something. */
+    get touched() {
+      return log.touched
+    },
+    /** True if the attempt has waited for the audit log in vain. */
+    get gaveUp() {
+      return gaveUp
+    },
+    /** Returns the reason why the action ended. A failed write counts even if the action's code ignored the error. */
+    causeOf(error: unknown): unknown {
+      const cause = finished ? error : (recorder.stopped ?? error)
+      if (isResumedMidway && cause instanceof RefusedError) return refusedMidway(action.name, cause)
+      const isLasting = cause instanceof RecordError && outageIn(cause) === undefined
+      return isLasting ? stoppedFailure(action.name, cause, log.touched) : cause
+    },
     /** Records the start of an action that makes changes. Throws if the audit log cannot be written. */
     async begin() {
-      if (action.effect === 'read') return
-      await record.intent(begun)
+      if (action.effect === 'read' || written) return
+      await recorder.intent(begun)
       written = true
     },
     /** Records the result of a guard. Throws if the audit log cannot be written. */
     guard: <Name extends 'guard.passed' | 'guard.overridden'>(name: Name, data: EventData[Name]) =>
-      record.intent(record.entries()(name, data)),
+      recorder.intent(log.entries()(name, data)),
     /** Counts a poll of a gate. */
     polled: () => void polls++,
     /** Inspects the output of a poll to track when the cluster first accepts writes. */
     saw(output: Json) {
       if (acceptsWrites(output)) writableAt ??= new Date().toISOString()
     },
-    /** Marks the attempt as having made a change that is not recorded as an event. Throws if the attempt must stop. */
-    touch() {
-      if (record.stopped) throw record.stopped
-      record.touch()
+    /**
+     * Records an outage as soon as it is over, so that the action can run again. Each try passes the write to `around`,
+     * which can throw to prolong or end the wait. Throws the failure of the step if the outage outlasts the wait.
+     */
+    async resume({ message }: Outage, around: (write: () => Promise<void>) => Promise<void>) {
+      recorder = createRecorder(log)
+      isResumedMidway = log.touched
+      // The end of the interrupted pass may have been stored, so the next end needs a different ID.
+      entry = log.entries()
+      const interrupted = entry('record.interrupted', { failure: message })
+      await outlast(() => around(() => log.write([interrupted]))).catch((error: unknown) => {
+        throw gaveUp ? stoppedFailure(action.name, error, log.touched) : error
+      })
     },
     /** Records the output. Throws if the audit log cannot be written. */
     async ended({ name, output }: ActionEnd) {
-      const failure = stopped()
-      if (failure) throw failure
-      const why = await finish(entry(name, { output, ...took() }))
-      if (why !== undefined) throw unrecordedEnd(action, name, whyOf(why))
+      if (recorder.stopped) throw recorder.stopped
+      const changed = log.touched || (name === 'action.done' && action.effect !== 'read')
+      const why = await finish(entry(name, { output, ...took() }), changed)
+      if (why !== undefined) throw finished ? unrecordedEnd(action, name, whyOf(why)) : why
     },
-    /** Records a failure and returns the error, with a note appended if the audit log cannot be written. */
-    async failed<Known extends Error>(kind: FailureKind, error: Known): Promise<Known> {
-      // This error came from `ended`, which has already tried to record the end.
-      if (finished) return error
+    /**
+     * Records a failure. If nothing was changed and the audit log is unavailable, returns that outage, which may be the
+     * cause. Otherwise, appends a note to the error if it cannot be recorded.
+     */
+    async failed(kind: FailureKind, error: Error): Promise<Outage | undefined> {
+      // The error came from `ended`, which has already tried to record the end, or from a wait that timed out.
+      if (finished || gaveUp) return undefined
       await outcomesOfCommands()
       const data = { message: error.message, ...took(), ...refusalFields(error) }
       const why = await finish(entry(`action.${kind}`, data))
-      if (why !== undefined && !record.stopped) error.message += ` This could not be recorded: ${whyOf(why)}.`
-      return error
+      if (!finished) return outageIn(why)
+      if (why !== undefined && !recorder.stopped)
+        error.message += ` This could not be recorded: ${whyOf(why)}.`
+      return undefined
     },
     async cancelled(message: string) {
       if (finished) return
       await outcomesOfCommands()
-      await finish(entry('action.cancelled', { message, ...took() }))
+      await writeEnd(entry('action.cancelled', { message, ...took() })).catch(() => undefined)
     },
   }
 }
@@ -104,30 +150,16 @@ function beginning({ action, request }: Call): EventData['action.begun'] {
   }
 }
 
-const advice = 'Restore write access to the audit log, then retry'
-
-function stoppedFailure(
-  name: string,
-  { message, touched }: NonNullable<Recorder['stopped']>,
-): ActionError | UnknownOutcomeError {
-  return touched
-    ? new UnknownOutcomeError(
-        `${name} was interrupted. ${message}, so no further changes were made. Earlier changes may have taken effect. ${advice}; the retry will detect them.`,
-      )
-    : new ActionError(`${name} was not started. ${message}, so nothing was changed. ${advice}.`)
-}
-
 function unrecordedEnd(
   { name, effect }: Pick<Action, 'name' | 'effect'>,
   end: ActionEnd['name'],
   why: string,
 ): ActionError | UnknownOutcomeError {
   const unrecorded = `but this could not be recorded: ${why}`
-  if (effect === 'read')
-    return new ActionError(`${name} succeeded, ${unrecorded}. Nothing was changed. ${advice}.`)
+  if (effect === 'read') return new ActionError(`${name} succeeded, ${unrecorded}. ${outageAdvice}.`)
   if (end === 'action.found')
-    return new ActionError(`${name} had already taken effect, ${unrecorded}. Nothing was changed. ${advice}.`)
+    return new ActionError(`${name} had already taken effect, ${unrecorded}. ${outageAdvice}.`)
   return new UnknownOutcomeError(
-    `${name} succeeded, ${unrecorded}. ${advice}; the retry will detect the completed change.`,
+    `${name} succeeded, ${unrecorded}. ${outageAdvice}; the retry will detect the completed change.`,
   )
 }

@@ -10,9 +10,11 @@ import { type MemoryRecord, memoryRecord } from '../../../test/support/memory-re
 import { type ActionContext, defineAction } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
 import { createEnvironment } from '../../environment.ts'
-import { executeAction } from './execute.ts'
+import { awaitAdmission, executeAction } from './execute.ts'
 import { ActionError } from '../../common/failure.ts'
 import { secrets } from '../../common/redact/secrets.ts'
+import { auditOutageCode } from '../../../dsl/util/outage.ts'
+import { type Answer, no, yes } from '../../common/answer.ts'
 
 /** Runs actions on a real host and compares their effects with the audit log, including when writes to it fail. */
 
@@ -36,10 +38,18 @@ type Work = (context: ActionContext) => Promise<unknown>
 interface How {
   readonly effect?: Effect
   readonly number?: number
+  readonly check?: () => Promise<Answer>
   readonly probe?: (context: ActionContext) => Promise<{ said: string } | undefined>
 }
 
-function perform(work: Work, { effect = 'change', number = 1, probe }: How = {}): Promise<Json> {
+const attemptNumber = (number: number) => ({
+  id: 'a',
+  number,
+  signal: new AbortController().signal,
+  heartbeat: () => undefined,
+})
+
+function perform(work: Work, { effect = 'change', number = 1, probe, check }: How = {}): Promise<Json> {
   const action = defineAction({
     name: 'test.act',
     title: 'act',
@@ -50,13 +60,14 @@ function perform(work: Work, { effect = 'change', number = 1, probe }: How = {})
     input: z.strictObject({}),
     output: z.strictObject({ said: z.string() }),
     run: async (_input, context) => ({ said: String(await work(context)) }),
+    ...(check && { preconditions: [{ name: 'ready', requires: 'It is ready.', inputs: [], check }] }),
     ...(probe && { probe: (_input, context) => probe(context) }),
   })
   return executeAction(
     action,
     { run: { id: 'r', key: 'k', runbook: 'b', hash: 'h' }, step: 's', with: {}, undo: false },
     environment,
-    { id: 'a', number, signal: new AbortController().signal, heartbeat: () => undefined },
+    attemptNumber(number),
   )
 }
 
@@ -76,7 +87,7 @@ function failWhen(hit: (name: string) => boolean, times = Number.POSITIVE_INFINI
   let left = times
   record.before = (events) => {
     if (events.some(({ name }) => hit(name)) && left-- > 0)
-      throw new Error('The audit log in /r.db cannot be written: the disk is full.')
+      throw Object.assign(new Error('The disk is full.'), { isOutage: true })
   }
 }
 
@@ -199,9 +210,8 @@ describe('while the record cannot be written', () => {
     failWhen((one) => one === name)
     await expect(perform((context) => touch('never', context), { effect })).rejects.toMatchObject({
       type: 'ActionError',
-      details: [{ kind: 'failed' }],
-      message:
-        'test.act was not started. The audit log cannot be written: The audit log in /r.db cannot be written: the disk is full, so nothing was changed. Restore write access to the audit log, then retry.',
+      details: [{ kind: 'failed', code: auditOutageCode }],
+      message: expect.stringMatching(/^test\.act did not run\. .*The disk is full\. Restore write access/),
     })
     expect(isThere('never')).toBe(false)
   })
@@ -216,18 +226,16 @@ describe('while the record cannot be written', () => {
   test('in the middle of an action, the next command is not sent and the outcome is unknown', async () => {
     const work: Work = async (context) => {
       await touch('first', context)
-      failWhen((name) => name !== 'action.unknown')
+      failWhen(() => true)
       await touch('second', context)
     }
     await expect(perform(work)).rejects.toMatchObject({
       type: 'UnknownOutcomeError',
       details: [{ kind: 'unknown' }],
-      message: expect.stringMatching(
-        /^test\.act was interrupted.*so no further changes were made.*Restore write access to the audit log/,
-      ),
+      message: expect.stringMatching(/^test\.act was interrupted.*Restore write access to the audit log/),
     })
     expect([isThere('first'), isThere('second')]).toEqual([true, false])
-    expect(names()).toEqual(['action.begun', 'command.begun', 'command.done', 'action.unknown'])
+    expect(names()).toEqual(['action.begun', 'command.begun', 'command.done'])
   })
 
   test('the outcome of a repeated attempt is unknown, because the worker that died may have made changes', async () => {
@@ -270,19 +278,90 @@ describe('while the record cannot be written', () => {
     failWhen(() => true)
     await expect(perform(async () => 'x', { effect: 'read' })).rejects.toMatchObject({
       details: [{ kind: 'failed' }],
-      message: expect.stringMatching(
-        /^test\.act succeeded, but this could not be recorded: .*Nothing was changed/,
-      ),
     })
   })
 
   test('the message of a failure mentions that it could not be recorded', async () => {
     failWhen((name) => name === 'action.failed')
-    await expect(perform(() => Promise.reject(new ActionError('It broke.')))).rejects.toMatchObject({
+    const work: Work = (context) =>
+      touch('broken', context).then(() => Promise.reject(new ActionError('It broke.')))
+    await expect(perform(work)).rejects.toMatchObject({
       details: [{ kind: 'failed' }],
-      message:
-        'It broke. This could not be recorded: The audit log in /r.db cannot be written: the disk is full.',
+      message: 'It broke. This could not be recorded: The disk is full.',
     })
+  })
+
+  test('an error that waiting does not clear fails the step at once', async () => {
+    let writes = 0
+    record.before = () => Promise.reject(new Error(`The run was removed (${++writes}).`))
+    const failure: unknown = await perform((context) => touch('removed', context)).catch(
+      (error: unknown) => error,
+    )
+    expect(failure).toMatchObject({ message: expect.stringMatching(/^test\.act did not run\..*\(1\)/) })
+    expect(failure).toHaveProperty('details', [{ kind: 'failed' }])
+    expect(isThere('removed')).toBe(false)
+  })
+})
+
+describe('after an outage of the record', () => {
+  test('the checks are repeated, so an earlier result does not allow a change', async () => {
+    failWhen((name) => name === 'command.begun', 1)
+    const answers = [yes, no('Another member has failed.')]
+    const check = async () => answers.shift() ?? yes
+    await expect(perform((context) => touch('stale', context), { check })).rejects.toMatchObject({
+      details: [{ kind: 'refused' }],
+    })
+    expect(isThere('stale')).toBe(false)
+    expect(names()).toEqual(['action.begun', 'record.interrupted', 'action.refused'])
+  })
+
+  test('a refusal does not hide the changes from before the outage', async () => {
+    let intents = 0
+    failWhen((name) => name === 'command.begun' && ++intents === 2)
+    const answers = [yes, no('Another member has failed.')]
+    const work: Work = (context) => touch('half', context).then(() => touch('whole', context))
+    await expect(perform(work, { check: async () => answers.shift() ?? yes })).rejects.toMatchObject({
+      details: [{ kind: 'unknown' }],
+    })
+    expect([isThere('half'), isThere('whole')]).toEqual([true, false])
+  })
+
+  test('an interrupted action continues, and each job takes effect once', async () => {
+    let intents = 0
+    failWhen((name) => name === 'command.begun' && ++intents === 2)
+    await perform(async ({ host }) => {
+      for (const job of ['one', 'two'])
+        await host('a').job(job, { argv: ['sh', '-c', `echo ${job} >>~/jobs.txt`] })
+    })
+    expect(readFileSync(join(lab.home('a'), 'jobs.txt'), 'utf8')).toBe('one\ntwo\n')
+    expect(record.named('record.interrupted')).toHaveLength(1)
+  })
+
+  test('a read is repeated, because its result is out of date', async () => {
+    failWhen((name) => name === 'action.done', 1)
+    let reads = 0
+    expect(await perform(async () => ++reads, { effect: 'read' })).toEqual({ said: '2' })
+    expect(record.named('action.done')).toMatchObject([{ data: { output: { said: '2' } } }])
+  })
+
+  test('a failure that the outage may have caused is not reported', async () => {
+    failWhen((name) => name === 'action.failed', 1)
+    const results = [() => Promise.reject(new ActionError('It timed out.')), async () => 'fine']
+    expect(await perform(async () => results.shift()?.())).toEqual({ said: 'fine' })
+  })
+
+  test('the admission check is repeated', async () => {
+    const outage = Object.assign(new Error('It is down.'), { isOutage: true })
+    const results = [() => Promise.reject(outage), async () => 'admitted']
+    const shown: unknown[] = []
+    const admitted = awaitAdmission(
+      { name: 'test.act', effect: 'change' },
+      attemptNumber(1),
+      (progress) => shown.push(progress),
+      async () => results.shift()?.(),
+    )
+    expect(await admitted).toBe('admitted')
+    expect(shown).toMatchObject([{ auditOutage: 'It is down.' }])
   })
 })
 

@@ -1,32 +1,29 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { NewEvent } from '../../../audit/record/event.ts'
 import type { ActionRequest } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
-import { type RecordEntry, type Recorder, RecordError } from '../action/record.ts'
+import { type MakeEntry, type RecordEntry, type Recorder, RecordError } from '../action/record.ts'
 import { turns } from '../../common/turns.ts'
 
 /** The attempt that the events belong to. */
 export interface Recorded {
   readonly action: Pick<Action, 'name' | 'effect'>
   readonly request: Pick<ActionRequest, 'run' | 'step' | 'summary'>
-  readonly environment: Pick<Environment, 'record' | 'recordWaitMs'>
-  readonly attempt: { readonly id: string; readonly number: number; readonly signal: AbortSignal }
+  readonly environment: Pick<Environment, 'record'>
+  readonly attempt: { readonly id: string; readonly number: number }
 }
 
-export function createRecorder({ action, request, environment, attempt }: Recorded): Recorder {
-  const { record, recordWaitMs = defaultWaitMs } = environment
+export type AttemptLog = ReturnType<typeof attemptLog>
+
+/** Numbers the events of an attempt and writes them in order. */
+export function attemptLog({ action, request, environment: { record }, attempt }: Recorded) {
   const { run, step, summary } = request
-  const stop = new AbortController()
   const pending: RecordEntry[] = []
   let count = 0
-  // If this attempt is a repeat, the worker that died may already have made changes.
-  let touched = attempt.number > 1 && action.effect !== 'read'
-  let stopped: RecordError | undefined
   let timer: NodeJS.Timeout | undefined
   const inTurn = turns()
 
-  const write = async (more: readonly RecordEntry[]): Promise<void> => {
+  const flush = async (more: readonly RecordEntry[]): Promise<void> => {
     clearTimeout(timer)
     timer = undefined
     const entries = [...pending, ...more]
@@ -35,19 +32,11 @@ export function createRecorder({ action, request, environment, attempt }: Record
     await record.append(entries.map(({ event }) => event))
     pending.length = 0
   }
-  const writeWithRetries = async (more: readonly RecordEntry[]): Promise<void> => {
-    const endMs = performance.now() + (attempt.signal.aborted ? 0 : recordWaitMs)
-    for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
-      try {
-        return await write(more)
-      } catch (error) {
-        if (performance.now() + pauseMs > endMs) throw error
-        await sleep(pauseMs)
-      }
-    }
-  }
+  const write = (more: readonly RecordEntry[]): Promise<void> => inTurn(() => flush(more))
   return {
-    entries: () => {
+    /** True if the attempt may have changed something. If it is a repeat, the worker that died may have done so. */
+    touched: attempt.number > 1 && action.effect !== 'read',
+    entries(): MakeEntry {
       const number = ++count
       return (name, data, { host, blobs = [] } = {}) => ({
         // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the signature ties the data to the name
@@ -67,38 +56,59 @@ export function createRecorder({ action, request, environment, attempt }: Record
         blobs,
       })
     },
+    /** Writes the queued entries and then these. Throws if that fails. */
+    write,
+    /** Writes an entry, or queues it and returns the error. */
+    writeOrQueue: (entry: RecordEntry): Promise<unknown> =>
+      inTurn(() =>
+        flush([entry]).catch((error: unknown) => {
+          pending.push(entry)
+          return error
+        }),
+      ),
+    queue: (entry: RecordEntry): Promise<void> =>
+      inTurn(async () => {
+        pending.push(entry)
+        timer ??= setTimeout(() => void write([]).catch(() => undefined), laterMs).unref()
+      }),
+  }
+}
+
+const laterMs = 1000
+
+/**
+ * Creates the recorder for one pass through an action. A change never waits for the audit log, because the checks that
+ * allowed it would be out of date. The pass is stopped instead, and stays stopped when the log returns.
+ */
+export function createRecorder(log: AttemptLog): Recorder {
+  const stop = new AbortController()
+  const inTurn = turns()
+  let stopped: RecordError | undefined
+  /** The error of a write that held up the action before it failed. */
+  let stalled: unknown
+  const stopFor = (error: unknown): never => {
+    stopped ??= new RecordError(error)
+    stop.abort(stopped)
+    throw stopped
+  }
+  return {
+    entries: () => log.entries(),
     intent: (entry, effect) =>
       inTurn(async () => {
-        if (stopped) throw stopped
-        try {
-          await (touched ? writeWithRetries([entry]) : write([entry]))
-        } catch (error) {
-          stopped = new RecordError(error, touched)
-          stop.abort(stopped)
-          throw stopped
-        }
-        if (effect) touched = true
+        if (stopped ?? stalled) stopFor(stalled)
+        await log.write([entry]).catch(stopFor)
+        if (effect) log.touched = true
       }),
     outcome: (entry) =>
       inTurn(async () => {
-        await write([entry]).catch(() => pending.push(entry))
+        const startMs = performance.now()
+        const error = await log.writeOrQueue(entry)
+        if (performance.now() - startMs > stallMs) stalled ??= error
       }),
-    later: (entry) =>
-      inTurn(async () => {
-        pending.push(entry)
-        timer ??= setTimeout(() => void inTurn(() => write([]).catch(() => undefined)), laterMs).unref()
-      }),
-    last: (entries) =>
-      inTurn(async () => {
-        try {
-          await (stopped ? write(entries) : writeWithRetries(entries))
-          return undefined
-        } catch (error) {
-          return error
-        }
-      }),
-    touch: () => {
-      touched = true
+    later: (entry) => inTurn(() => log.queue(entry)),
+    touch() {
+      if (stopped) throw stopped
+      log.touched = true
     },
     get stopped() {
       return stopped
@@ -107,5 +117,4 @@ export function createRecorder({ action, request, environment, attempt }: Record
   }
 }
 
-const defaultWaitMs = 10_000
-const laterMs = 1000
+const stallMs = 1000

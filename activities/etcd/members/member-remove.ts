@@ -21,6 +21,7 @@ export const memberRemove = defineAction({
   title: 'remove a member',
   doc: 'Permanently removes a member from the cluster. Never start etcd with the data of the removed member again. If the member is the leader, leadership is transferred first. Refuses to run unless the remaining members maintain quorum. A healthy voting member is removed only if the cluster keeps the specified failure tolerance. etcd does not enforce this, and would even shrink a two-member cluster to one. Does nothing if the member was already removed.',
   effect: 'disrupt',
+  service: 'removes',
   subject: ['member', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -78,6 +78,7 @@ export const serviceStop = defineAction({
   title: 'stop etcd',
   doc: 'Stops etcd on a host and waits until its ports are closed and no process has its database open. Refuses unless the remaining members form a healthy quorum. Also refuses to stop a serving member if something on its host would prevent etcd from starting again.',
   effect: 'disrupt',
+  service: 'stops',
   subject,
   example,
   input: input.extend({
@@ -163,6 +164,7 @@ export const serviceStart = defineAction({
   title: 'start etcd',
   doc: "Starts etcd on a host with its data directory. Then verifies on the host that etcd uses this data, is the expected member and listens on the right ports. Stops etcd again if it is using different data. Refuses a start that could create a second instance of a member or use stale data. This is the case if another host of the cluster has the same member's data in place, a newer copy of the data exists, or the cluster expects the member on another host. Also refuses if another host is unreachable. An unreachable host is allowed if this run stopped the member on the target host and the member's data has not changed since.",
   effect: 'change',
+  service: 'starts',
   subject,
   example,
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
@@ -181,6 +183,7 @@ export const serviceStartTogether = defineAction({
   title: 'start etcd on several hosts at once',
   doc: 'Starts etcd on several hosts at the same time, with the checks of service.start. The members of a restored cluster must start together, because none of them serves requests until a quorum is running.',
   effect: 'change',
+  service: 'starts',
   subject: ['cluster'],
   example: { cluster: 'demo', hosts: ['host-1', 'host-2', 'host-3'] },
   input: z.strictObject({

@@ -1,0 +1,116 @@
+import {
+  defineSignal,
+  getExternalWorkflowHandle,
+  patched,
+  setHandler,
+  upsertMemo,
+  workflowInfo,
+} from '@temporalio/workflow'
+import { type DownMember, downMembersIn } from '../../dsl/inventory/down-members.ts'
+import { type ClusterStatus, membersIn } from '../../dsl/inventory/member-status.ts'
+import { type Json, own, recordOf } from '../../dsl/util/json.ts'
+import { auditOutageCode } from '../../dsl/util/outage.ts'
+import type { ActionCall, RunIdentity } from '../contract/ports.ts'
+import type { LoadedRun } from '../contract/run-api.ts'
+import type { StepFailure } from '../interpreter/failure.ts'
+import { DownTracker } from './down-tracker.ts'
+import { memoOf } from './run-memo.ts'
+
+/** Sent by a run to its fleet or incident. */
+const downInRun =
+  defineSignal<[{ readonly run: string; readonly down: readonly DownMember[] }]>('quorate.down')
+
+interface Owner {
+  readonly loaded: LoadedRun | undefined
+  readonly identity: RunIdentity
+}
+
+/**
+ * What a run knows about its cluster's members. Publishes the members that are down in the `down` memo, which clients
+ * can read without a worker, and to the run's fleet or incident.
+ */
+export class RunMembers {
+  /** The members, as observed by the last step that read them. */
+  sight: ClusterStatus | undefined
+  readonly #owner: Owner
+  readonly #onChange: () => void
+  #tracker: DownTracker | undefined
+  readonly #ofChildren = new Map<string, readonly DownMember[]>()
+  #published = '[]'
+
+  constructor(owner: Owner, onChange: () => void) {
+    this.#owner = owner
+    this.#onChange = onChange
+  }
+
+  get down(): readonly DownMember[] {
+    return [...(this.#tracker?.down ?? []), ...[...this.#ofChildren.values()].flat()]
+  }
+
+  /** Starts tracking a loaded run. `down` comes from its previous execution. */
+  restore(down: readonly DownMember[] = []): void {
+    const { loaded, identity } = this.#owner
+    if (identity.cluster === undefined) return
+    this.#tracker = new DownTracker(identity.cluster, loaded?.services?.members ?? {}, down)
+    this.#published = JSON.stringify(down)
+  }
+
+  /** Notes that a call is starting. Returns the functions to call when it ends. */
+  track(call: ActionCall) {
+    const { loaded, identity } = this.#owner
+    const isDisruption = loaded?.program.actions[call.action]?.effect === 'disrupt'
+    const change =
+      own(loaded?.services?.changes ?? {}, call.action) ?? (isDisruption ? 'disrupts' : undefined)
+    const sinceMs = Date.now()
+    const end = change && this.#tracker?.begin({ change, with: call.with }, sinceMs)
+    this.#publish()
+    return {
+      done: (output: Json): void => {
+        end?.('done', Date.now())
+        const members = membersIn(output)
+        if (members) this.sight = { atMs: Date.now(), members }
+        if (members && (call.with['cluster'] ?? identity.cluster) === identity.cluster)
+          this.#tracker?.saw(members, sinceMs)
+        this.#publish()
+      },
+      failed: ({ kind, code }: StepFailure): void => {
+        const isUnchanged = kind === 'refused' || (kind === 'failed' && code === auditOutageCode)
+        end?.(isUnchanged ? 'unchanged' : 'failed', Date.now())
+        this.#publish()
+      },
+    }
+  }
+
+  /** Includes the members that a child run has taken out of service, until that run ends. Returns `end`. */
+  follow<End>(run: string, end: Promise<End>): Promise<End> {
+    this.#ofChildren.set(run, [])
+    setHandler(downInRun, (message) => {
+      const { run: id, down } = recordOf(message)
+      if (typeof id === 'string' && this.#ofChildren.has(id)) this.#ofChildren.set(id, downMembersIn(down))
+      this.#publish()
+    })
+    const forget = (): void => {
+      this.#ofChildren.delete(run)
+      this.#publish()
+    }
+    end.then(forget, forget)
+    return end
+  }
+
+  #publish(): void {
+    const { down } = this
+    const text = JSON.stringify(down)
+    if (text === this.#published) return
+    this.#published = text
+    this.#onChange()
+    if (!patched('members-that-are-down')) return
+    upsertMemo({ down: down.length === 0 ? null : down })
+    const { fleet, thread } = memoOf()
+    const { parent, workflowId: run } = workflowInfo()
+    // Errors are ignored, because the parent may already have finished.
+    if (this.#tracker && parent && (fleet ?? thread) !== undefined)
+      getExternalWorkflowHandle(parent.workflowId)
+        .signal(downInRun, { run, down })
+        .catch(() => undefined)
+  }
+}
