@@ -81,7 +81,7 @@ describeOnHosts('the machine of a local run loses power', () => {
     expect(moved).toMatch(/etcd-1: h4/)
     expect(readFileSync(inventory, 'utf8')).toBe(moved)
     expect(await quorateProcess(['approve', '--local'], laptop)).toMatchObject({ code: 0 })
-    const { out } = await quorateProcess(['runs', '--all', '--local', '--json'], laptop)
+    const { out } = await quorateProcess(['runs', '--local', '--json'], laptop)
     expect(JSON.stringify(JSON.parse(out))).toMatch(/"move-and-ask".*"done"/)
     expect(await quorateProcess(['audit', 'verify', '--local'], laptop)).toMatchObject({ code: 0 })
   })

@@ -443,7 +443,12 @@ test.each<[string, Sample, string, string]>([
     'run etcd-fence-returned',
   ],
   ['it is still away', { host: { h4: { ...silent, leftOut: true } } }, 'host-left-out', 'upkeep'],
-  ['the fence on a spare is empty', { host: { h4: { fenceDamaged: true } } }, 'fence-damaged', 'upkeep'],
+  [
+    'the fence on a spare is empty',
+    { host: { h4: { fenceDamaged: true } } },
+    'fence-damaged',
+    'upkeep etcd-fence-returned',
+  ],
   ['SSH to a member fails', { host: { h2: silent } }, 'host-unreachable', 'upkeep'],
   ['a peer port is closed', { closed: ['h2>h1'] }, 'peer-port-closed', 'person'],
   ['only for a spare', { closed: ['h4>h1'] }, 'peer-port-closed', 'upkeep'],

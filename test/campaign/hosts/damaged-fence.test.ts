@@ -33,7 +33,7 @@ describeOnHosts('a fence that an earlier release did not flush', () => {
     expect(await findings()).toContainEqual(
       expect.objectContaining({
         code: 'fence-damaged',
-        remedies: [expect.objectContaining({ runbook: 'etcd-fence-returned' })],
+        remedy: expect.objectContaining({ runbook: 'etcd-fence-returned' }),
       }),
     )
     const checked = await quorate(['inventory', 'check', '--json'], world.environment)

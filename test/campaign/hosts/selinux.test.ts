@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { describeCluster, editInventory } from '../../hosts/bare.ts'
 import { approve } from '../../hosts/decisions.ts'
-import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from '../../hosts/world.ts'
+import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilLeaderless } from '../../support/recovery.ts'
 
 /**
@@ -12,6 +13,9 @@ import { untilLeaderless } from '../../support/recovery.ts'
  */
 
 const contexts = '/etc/selinux/default/contexts/files/file_contexts'
+
+/** `setfiles` alone would skip files on an overlay, because their device differs from their directory's. */
+const relabel = (paths: string): string => `find ${paths} | setfiles -m -f - ${contexts}`
 
 const standIns = String.raw`set -e
 cd /usr/local/sbin
@@ -27,7 +31,7 @@ done
 shift
 # The dry run is only asked about one directory, whose label is the policy's.
 [ -z "$options" ] || exit 0
-exec setfiles -m ${contexts} "$@"
+${relabel('"$@"')}
 SCRIPT
 cat >stat <<'SCRIPT'
 #!/bin/sh
@@ -42,10 +46,12 @@ SCRIPT
 chmod +x selinuxenabled getenforce restorecon stat
 mkdir -p /usr/local/lib /usr/local/bin
 cp /opt/etcd/current/* /usr/local/bin
-rm -f /etc/systemd/system/etcd.service /usr/lib/systemd/system/etcd.service
+unit=$(systemctl show -P FragmentPath etcd)
+if [ "$(hostname)" = h4 ]; then sed -i s,/opt/etcd/current,/usr/local/bin, "$unit"; else rm "$unit"; fi
 systemctl daemon-reload
 semanage fcontext -a -t container_var_lib_t '/var/lib/etcd(/.*)?'
-setfiles -m ${contexts} /etc/systemd /etc/etcd /usr/local /var/lib`
+${relabel('/etc/systemd /etc/etcd /usr/local')}
+setfiles -m ${contexts} /var/lib`
 
 describeOnHosts('hosts with an SELinux policy', () => {
   let world: HostsWorld
@@ -56,7 +62,7 @@ describeOnHosts('hosts with an SELinux policy', () => {
   async function typesOf(host: string, paths: string): Promise<readonly string[]> {
     const read = `/usr/bin/stat -c %C ${paths} | cut -d : -f 3`
     const before = await on(host, read)
-    expect(await on(host, `setfiles -m ${contexts} ${paths} && ${read}`)).toBe(before)
+    expect(await on(host, `${relabel(`${paths} -prune`)} && ${read}`)).toBe(before)
     return before.split('\n')
   }
   const files =
@@ -69,6 +75,7 @@ describeOnHosts('hosts with an SELinux policy', () => {
       uploads: ['3.6'],
       spares: 1,
       start: false,
+      unitDirectory: '/etc/systemd/system',
       packages: ['selinux-policy-default', 'policycoreutils-python-utils'],
       prepare(lab) {
         describeCluster(
@@ -94,12 +101,9 @@ describeOnHosts('hosts with an SELinux policy', () => {
   })
 
   test('an upgrade labels the binaries, with or without semanage, also those that were staged before', async () => {
-    const version = versionOf(world.lab, '3.6')
+    const { version } = await createBinaryFinder().etcd('3.6')
     const staged = '/usr/local/lib/quorate-etcd/3.5.0'
-    await on(
-      'h3',
-      `mkdir -p ${staged} && cp /usr/local/bin/etcd ${staged} && setfiles -m ${contexts} /usr/local`,
-    )
+    await on('h3', `mkdir -p ${staged} && cp /usr/local/bin/etcd ${staged} && ${relabel('/usr/local')}`)
     expect(await typesOf('h3', `${staged}/etcd`)).toEqual(['lib_t'])
     await (await run('etcd-rolling-upgrade', { version, soak: '1s', ask: false })).result()
     for (const host of ['h1', 'h2', 'h3'])
@@ -110,7 +114,6 @@ describeOnHosts('hosts with an SELinux policy', () => {
   })
 
   test('a moved member and the fence on its old host get the labels of the policy', async () => {
-    await on('h4', 'test -e /etc/systemd/system/etcd.service')
     await (await run('etcd-migrate-node', { member: 'etcd-1', to: 'h4', stable: '1s' })).result()
     expect(await typesOf('h4', files)).toEqual(types)
     expect(await typesOf('h1', '/etc/systemd/system/etcd.service.d/*')).toEqual(['systemd_unit_t'])
