@@ -14,7 +14,7 @@
 
 snapshot=$1 work=$2 sample=$3
 
-throwaway_clean() { rm -rf "$work"; }
+throwaway_clean() { remove_entry "$work"; }
 throwaway_begin
 rm -rf "$work" && mkdir -p "$work" || exit 1
 verify_snapshot "$snapshot"

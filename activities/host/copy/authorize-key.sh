@@ -15,7 +15,8 @@ LC_ALL=C; export LC_ALL; unset TZ
 fail() { echo "$1" >&2; exit 1; }
 dir=$HOME/.ssh
 file=$dir/authorized_keys lock=$dir/.quorate-lock new=$dir/authorized_keys.quorate.$$
-[ $# -eq 3 ] || grep -q " $tag\$" "$file" 2>/dev/null || exit 0
+# A power failure can leave the lock behind after the key has been removed.
+[ $# -eq 3 ] || [ -d "$lock" ] || grep -q " $tag\$" "$file" 2>/dev/null || exit 0
 [ ! -L "$file" ] || fail 'it is a symlink, which Quorate does not modify'
 [ ! -e "$file" ] || { [ -O "$file" ] && [ -w "$file" ]; } || fail 'it is read-only or owned by another user'
 make_directory "$dir" || exit 1
@@ -28,7 +29,7 @@ until why=$(mkdir "$lock" 2>&1); do
   [ "$tries" -ne 50 ] || rmdir "$lock" 2>/dev/null
   sleep 0.1 2>/dev/null || sleep 1
 done
-trap 'rm -f "$new"; rmdir "$lock"; flush "$dir"' EXIT
+trap 'rm -f "$file".quorate.[0-9]*; rmdir "$lock"; flush "$dir"' EXIT
 trap 'exit 1' HUP INT TERM XFSZ
 text=
 if [ -e "$file" ]; then text=$(sed "/ $tag\$/d" "$file") && cp -p "$file" "$new" || exit 1; fi
