@@ -103,6 +103,20 @@ tests:
         - service.start: { host: host-1, acknowledgeUnreachable: [host-3] }
       never: [service.start: { host: host-2 }, dir.setAside]
 
+  - name: a rollback leaves a spare fenced
+    inputs: { approved: false }
+    given:
+      recover.survey:
+        hosts:
+          - { host: host-1, member: etcd-1, reachable: true, service: running, data: there }
+          - { host: host-2, member: '', reachable: true, service: stopped, data: none }
+          - { host: host-3, member: etcd-3, reachable: false, service: unknown, data: unknown }
+    decide: [rollback]
+    expect:
+      end: rolledBack
+      includes: [service.disable: { host: host-2 }, service.enable: { host: host-1 }]
+      never: [service.enable: { host: host-2 }]
+
   - name: a person chooses between data that differs, even if the loss was approved
     given: { recover.survey: { differ: etcd-1 and etcd-2 differ. } }
     expect: { end: waiting, message: etcd-1 and etcd-2 differ., never: [survivor.try] }

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.fence
-description: Stops every reachable old member and prevents it from starting. A rollback undoes both.
+description: Stops every reachable old member and prevents it from starting. A rollback undoes both, but spares stay fenced.
 inputs:
   cluster: { type: cluster }
   choice: { type: output, of: recover.choose }
@@ -23,4 +23,6 @@ steps:
               acknowledgeUnreachable: ${{ inputs.choice.acknowledgeUnreachable }}
       - id: disable
         uses: service.disable
-        undo: service.enable
+        undo:
+          - if: node.host in inputs.choice.oldHosts # An enabled spare would start etcd without data at its next boot.
+            uses: service.enable
