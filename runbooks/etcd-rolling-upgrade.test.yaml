@@ -146,3 +146,8 @@ tests:
     expect:
       end: waiting
       waits: [{ at: afterwards, offers: [retry, abort], withheld: { rollback: use etcd-downgrade } }]
+
+  - name: a member that its host has started again before the switch is restarted
+    inputs: { ask: false }
+    given: { service.start: { wasRunning: true } }
+    expect: { includes: [etcd.binary.switch, service.start, service.restart] }

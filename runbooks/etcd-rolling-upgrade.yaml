@@ -133,6 +133,12 @@ steps:
                   ${{ inputs.cluster }} moved to version ${{ steps.stillUnmoved.clusterVersion }} just before
                   ${{ member.name }} stopped, so etcd ${{ member.version }} cannot start. Start etcd
                   ${{ inputs.version }} on ${{ member.host }} manually.
+      - id: restart # After a power failure, the host has booted and started etcd before the run made its changes.
+        if: has(steps.start.wasRunning) && steps.start.wasRunning
+        name: '${{ member.name }}: restart etcd, which was already running'
+        uses: service.restart
+        with:
+          alone: ${{ steps.before.voters == 1 }}
       - call: etcd.healthy-again
         with:
           runs: ${{ inputs.version }}

@@ -17,3 +17,10 @@ steps:
       - uses: service.stop
         with:
           alone: ${{ inputs.alone }}
+  - id: restart # After a power failure, the host has booted and started etcd before the run made its changes.
+    if: has(steps.start.wasRunning) && steps.start.wasRunning
+    name: '${{ inputs.member }}: restart etcd, which was already running'
+    uses: service.restart
+    with:
+      host: ${{ inputs.host }}
+      alone: ${{ inputs.alone }}

@@ -39,10 +39,10 @@ export const bootstrapStart = defineAction({
   },
 })
 
-function startOn(host: EtcdHost): Promise<boolean> {
+async function startOn(host: EtcdHost): Promise<boolean> {
   const { remote, layout, context } = host
   const first = { script: firstStartScript, words: [startMarkerPath(host), layout.dataDir] }
-  return startEtcd(context, { host: remote, layout, hasData: false, first })
+  return (await startEtcd(context, { host: remote, layout, hasData: false, first })).proven
 }
 
 /** Arguments: the `startMarkerPath` file, data directory, start command. Rechecks that the data directory is empty. */

@@ -19,7 +19,7 @@ import {
   serviceManagerRight,
   startPreconditions,
 } from './preconditions.ts'
-import { startedMember, startEtcd } from './start.ts'
+import { startedOrRunning, startEtcd } from './start.ts'
 import { checkServing, stopCommand } from './stopping.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { type EtcdHost, etcdHost, type OnHost } from '../host/etcd-host.ts'
@@ -168,7 +168,7 @@ export const serviceStart = defineAction({
   subject,
   example,
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable }),
-  output: startedMember,
+  output: startedOrRunning,
   timeoutMs: 180_000,
   preconditions: startPreconditions,
   predict: ({ host }, model) => memberStarted(model, host),
@@ -202,7 +202,7 @@ export const serviceStartTogether = defineAction({
       .array(
         z.strictObject({
           host: z.string().describe('The host'),
-          ...startedMember.omit({ state: true }).shape,
+          ...startedOrRunning.omit({ state: true }).shape,
         }),
       )
       .describe('The started members'),
@@ -232,8 +232,8 @@ async function startOn(target: EtcdHost, allowed: StartAllowances, part?: string
     if (!own) throw error
     return own
   })
-  const proven = await startEtcd(context, { host, layout, memberId: identity.memberId, hasData: true, part })
-  return { ...identity, proven }
+  const proof = await startEtcd(context, { host, layout, memberId: identity.memberId, hasData: true, part })
+  return { ...identity, ...proof }
 }
 
 export const serviceDisable = defineAction({

@@ -85,7 +85,7 @@ export const serviceJoin = defineAction({
     const owner = hasData ? '' : await ownerFor(target)
     const memberId = verdict.entry.id
     const first = { script: joinScript, words: [layout.dataDir, owner] }
-    const proven = await startEtcd(context, { host, layout, memberId, hasData, first })
+    const { proven } = await startEtcd(context, { host, layout, memberId, hasData, first })
     return { state: 'running', memberId, clusterId: membership.clusterId, proven }
   },
 })

@@ -34,7 +34,7 @@ export const serviceRestart = defineAction({
     const stop = stopCommand(target, serving)
     const first = { script: inTurnScript, words: [String(stop.length), ...stop] }
     const { remote: host, layout } = target
-    const proven = await startEtcd(context, {
+    const { proven } = await startEtcd(context, {
       host,
       layout,
       memberId: identity.memberId,

@@ -29,6 +29,18 @@ export const startedMember = z.strictObject({
     ),
 })
 
+/** The output of a start that may find the member running. */
+export const startedOrRunning = startedMember.extend({
+  wasRunning: z
+    .boolean()
+    .optional()
+    .describe(
+      'True if etcd was already running, for example because its host rebooted after the stop. It may then lack changes made since that stop',
+    ),
+})
+
+type StartProof = Pick<z.output<typeof startedOrRunning>, 'proven' | 'wasRunning'>
+
 export interface Start {
   readonly host: RemoteHost
   readonly layout: EtcdLayout
@@ -49,10 +61,10 @@ const startScript = shellScript('etcd/service/start.sh')
 
 /**
  * Starts etcd through its service manager, then checks on the host that etcd uses the right data directory, is the
- * expected member and listens on the right ports. Throws `ActionError` if not. Returns false if the host does not allow
- * the check. Every start of etcd uses this function.
+ * expected member and listens on the right ports. Throws `ActionError` if not. `proven` is false if the host does not
+ * allow the check. Every start of etcd uses this function.
  */
-export async function startEtcd(context: ActionContext, start: Start): Promise<boolean> {
+export async function startEtcd(context: ActionContext, start: Start): Promise<StartProof> {
   const { host, layout, part, first, memberId, hasData } = start
   const { logMark = timeMark, start: command } = serviceManager(layout.service)
   const words = [...startProbeArguments(layout), String(logMark.length), ...logMark, ...command]
@@ -72,7 +84,8 @@ export async function startEtcd(context: ActionContext, start: Start): Promise<b
   const seen = startedIn(printed.stdout)
   if (seen.length === 0) await throwIfStopped(context, start, printed)
   const verdict = judgeStarted(seen, { host: host.name, layout, memberId })
-  if (verdict.kind !== 'wrong') return verdict.kind === 'right'
+  if (verdict.kind !== 'wrong')
+    return { proven: verdict.kind === 'right', ...(seen.some(({ fresh }) => !fresh) && { wasRunning: true }) }
   // A member running without its data is missing writes that it acknowledged, so the cluster could lose them.
   const stops = hasData && verdict.otherData
   if (stops) await stopAgain(context, start)
