@@ -57,7 +57,7 @@ true
 `
 
 /** Copies the lab's certificates into a new directory with a subdirectory for each host, and returns its path. */
-export function copyCertificates(world: HostsWorld): string {
+export function copyCertificates(world: Pick<HostsWorld, 'lab' | 'directory'>): string {
   const copies = join(world.directory, 'certificates')
   const pki = join(world.lab.directory, 'pki')
   for (const host of bareHosts) {

@@ -16,7 +16,7 @@ export interface Certificates {
  */
 export async function certificatesFrom(
   authority: CertificateAuthority,
-  world: HostsWorld,
+  world: Pick<HostsWorld, 'lab'>,
   directory: string,
   days?: number,
 ): Promise<string> {

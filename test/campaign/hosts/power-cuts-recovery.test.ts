@@ -1,0 +1,4 @@
+import { recovery } from '../../hosts/power/procedures.ts'
+import { testSeries } from '../../hosts/power/series.ts'
+
+testSeries(recovery)

@@ -1,0 +1,4 @@
+import { replacement } from '../../hosts/power/procedures.ts'
+import { testSeries } from '../../hosts/power/series.ts'
+
+testSeries(replacement)

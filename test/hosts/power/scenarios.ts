@@ -1,0 +1,204 @@
+import { join } from 'node:path'
+import { authorityIn } from '../../../lab/hosts/pki.ts'
+import { findEtcdVersion } from '../../../lab/hosts/root-file-system.ts'
+import { certificatesFrom } from '../../campaign/hosts/certificates.ts'
+import { untilSound } from '../../support/membership.ts'
+import { untilLeaderless } from '../../support/recovery.ts'
+import { copyCertificates, describeCluster } from '../bare.ts'
+import { versionOf } from '../world.ts'
+import type { CheckedRuns } from './checked-runs.ts'
+import type { SiteOptions } from './site.ts'
+
+export interface Scenario {
+  readonly name: string
+  readonly site: SiteOptions
+  /** The changing scripts that it must run and that no earlier scenario lists, as paths under `activities/` without `.sh`. */
+  readonly scripts: readonly string[]
+  /**
+   * Keeps job records on disk, and checks them too. Otherwise they are in memory, because flushing them commits ext4's
+   * journal, which hides a missing flush of another directory under /var/lib.
+   */
+  readonly withJobRecords?: true
+  play(runs: CheckedRuns): Promise<unknown>
+}
+
+const [stable, soak] = ['500ms', '500ms']
+
+const moveTo = (runs: CheckedRuns, to: string, member = 'etcd-1') =>
+  runs.run('etcd-migrate-node', { member, to, stable })
+
+const moveAndRollBack = (runs: CheckedRuns, to: string, member = 'etcd-1') =>
+  runs.rollBackAt(/(^|\/)start$/, 'etcd-migrate-node', { member, to, stable })
+
+const renewed = (runs: CheckedRuns) =>
+  certificatesFrom(authorityIn(join(runs.lab.directory, 'pki')), runs, join(runs.directory, 'renewed'))
+
+async function loseQuorum(runs: CheckedRuns): Promise<void> {
+  for (const host of ['h2', 'h3']) {
+    await runs.lab.stopEtcd(host)
+    await runs.lab.flush(host)
+  }
+  await untilLeaderless(runs)
+}
+
+/** `npm run test:full` runs this scenario. The campaign runs the others. */
+export const sample: Scenario = {
+  name: 'a move, with job records',
+  site: { spares: 1, tls: false },
+  scripts: [
+    'etcd/backup/save-snapshot-function',
+    'etcd/backup/take-snapshot',
+    'etcd/config/write-config',
+    'etcd/data/cut-digest-function',
+    'etcd/data/save-database',
+    'etcd/host/activate',
+    'etcd/host/move-functions',
+    'etcd/host/set-aside',
+    'etcd/host/stop-note-functions',
+    'etcd/managers/systemd/disable',
+    'etcd/managers/systemd/enable',
+    'etcd/managers/systemd/flush-function',
+    'etcd/service/start',
+    'host/copy/authorize-key',
+    'host/copy/hang-up-function',
+    'host/copy/open-pass',
+    'host/copy/read-range-function',
+    'host/copy/receive',
+    'host/copy/send',
+    'host/files/durable-functions',
+    'host/files/even-functions',
+    'host/files/flush-function',
+    'host/files/undo-functions',
+  ],
+  withJobRecords: true,
+  play: (runs) => moveTo(runs, 'h4'),
+}
+
+export const scenarios: readonly Scenario[] = [
+  {
+    name: 'moves to each service manager, behind HAProxy',
+    site: { spares: 1, tls: false, extras: ['haproxy', 'docker', 'supervise', 'script'] },
+    scripts: [
+      'etcd/config/restore-config',
+      'etcd/dependents/replace-file',
+      'etcd/host/deactivate',
+      'etcd/managers/docker/disable',
+      'etcd/managers/docker/enable',
+      'etcd/managers/docker/flush-function',
+      'etcd/managers/supervise/disable',
+      'etcd/managers/supervise/enable',
+      'host/files/put-file',
+    ],
+    async play(runs) {
+      await moveAndRollBack(runs, 'h4')
+      for (const host of ['dk', 'sv', 'sc', 'h4']) await moveTo(runs, host)
+      await runs.run('etcd-clean-up', { olderThan: '0s', ask: false })
+    },
+  },
+  {
+    name: 'a bootstrap and a replacement with a separate etcd disk',
+    site: { spares: 1, start: false, company: true },
+    scripts: [
+      'etcd/bootstrap/place-pki',
+      'etcd/bootstrap/prepare',
+      'etcd/host/give-function',
+      'etcd/host/prepare-function',
+      'etcd/upgrade/label-function',
+    ],
+    async play(runs) {
+      describeCluster(runs)
+      await runs.run('etcd-bootstrap', {
+        certificates: '/etc/pki-new',
+        certificatesFrom: copyCertificates(runs),
+        stable,
+      })
+      await runs.run('etcd-replace-member', { member: 'etcd-2', to: 'h2', inPlace: true, stable })
+    },
+  },
+  {
+    name: 'settings, certificates, an upgrade and files',
+    site: { spares: 0, version: '3.5', uploads: ['3.6'] },
+    scripts: [
+      'custom/file-restore',
+      'custom/file-write',
+      'etcd/reconfigure/own-certificates',
+      'etcd/reconfigure/put-certificates',
+      'etcd/reconfigure/restore-certificates',
+      'etcd/reconfigure/try',
+      'etcd/restore/throwaway-functions',
+      'etcd/upgrade/place-version',
+      'etcd/upgrade/replace-function',
+      'etcd/upgrade/switch',
+      'etcd/upgrade/switch-back',
+    ],
+    async play(runs) {
+      const change = {
+        settings: ['snapshot-count=5000'],
+        certificates: await renewed(runs),
+        soak,
+        backup: false,
+      }
+      await runs.rollBackAt(/\/start$/, 'etcd-reconfigure', change)
+      const upgrade = { version: (await findEtcdVersion('3.6')).version, soak, ask: false }
+      await runs.rollBackAt(/\/start$/, 'etcd-rolling-upgrade', upgrade)
+      const act = runs.steps()
+      for (const path of ['/etc/hostname', '/usr/local/new']) {
+        await act('file.write', { host: 'h1', path, content: 'new\n' })
+        await act('file.restore', { host: 'h1', path })
+      }
+    },
+  },
+  {
+    name: 'a backup, a drill and restores',
+    site: { spares: 1, tls: false },
+    scripts: [
+      'etcd/restore/copy-directory-function',
+      'etcd/restore/drill',
+      'etcd/restore/restore',
+      'etcd/restore/stage-functions',
+      'etcd/restore/survivor-force',
+      'etcd/restore/survivor-try',
+    ],
+    async play(runs) {
+      await runs.run('etcd-backup')
+      await runs.run('etcd-backup-drill', { host: 'h4' })
+      await loseQuorum(runs)
+      await runs.rollBackAt(/(^|\/)start$/, 'etcd-restore-snapshot', { stable })
+      await runs.run('etcd-recover', { way: 'survivor', stable })
+      await untilSound(runs, 3)
+      await loseQuorum(runs)
+      await runs.run('etcd-restore-survivor', { identity: 'same', stable })
+    },
+  },
+  {
+    name: 'a move, an upgrade and a restore of static pods',
+    site: { kubeadm: true },
+    scripts: [
+      'etcd/config/manifest-functions',
+      'etcd/config/pod-certificates-place',
+      'etcd/config/pod-certificates-sign',
+      'etcd/config/restore-manifest',
+      'etcd/config/write-manifest',
+      'etcd/managers/static-pod/disable',
+      'etcd/managers/static-pod/enable',
+      'etcd/managers/static-pod/functions',
+      'etcd/managers/static-pod/start',
+      'etcd/upgrade/image-copy',
+      'kubernetes/start',
+      'kubernetes/stop',
+    ],
+    async play(runs) {
+      await runs.run('etcd-backup')
+      await moveAndRollBack(runs, 'h4', 'h1')
+      await runs.rollBackAt(/\/start$/, 'etcd-rolling-upgrade', {
+        version: versionOf(runs.lab, '3.6'),
+        soak,
+        ask: false,
+      })
+      const dead = ['h2', 'h3']
+      await Promise.all(dead.map((host) => runs.lab.kill(host)))
+      await untilLeaderless(runs)
+      await runs.run('kubernetes-restore', { way: 'survivor', acknowledgeUnreachable: dead, stable })
+    },
+  },
+]
