@@ -6,8 +6,9 @@ import { openStore } from '../../audit/record/open.ts'
 import { serveSite } from '../../audit/site/serve.ts'
 import { type PostgresServer, startPostgres } from '../../lab/postgres.ts'
 import { approve, waitingOf } from '../hosts/decisions.ts'
-import { inCampaign, sampled } from '../support/breadth.ts'
+import { campaignTest, inCampaign, sampled } from '../support/breadth.ts'
 import { quorate } from '../support/command.ts'
+import { untilSound } from '../support/membership.ts'
 import { lastRelease } from '../support/open-runs.ts'
 import { recordOf } from '../support/recorded-events.ts'
 import { eventually, until } from '../support/until.ts'
@@ -133,6 +134,19 @@ describe.each(sampled(['SQLite', 'Postgres', 'SQLite, refilled by the last relea
       }),
     )
     expect(JSON.stringify(findings)).not.toContain('inventory diff')
+  })
+
+  campaignTest('without quorum, the hosts contradict that move', async () => {
+    for (const host of ['h2', 'h3']) await world.lab.kill(host)
+    try {
+      expect(await command('inventory diff')).toEqual({
+        code: 2,
+        out: expect.stringContaining('inventory forget'),
+      })
+    } finally {
+      await Promise.all(['h2', 'h3'].map((host) => world.lab.startHost(host)))
+      await untilSound(world, 3)
+    }
   })
 
   test('a worker drops that move, and runs find the member where it is', async () => {

@@ -12,10 +12,11 @@ import { closeAfter } from '../../dsl/util/attempt.ts'
 import { own } from '../../dsl/util/json.ts'
 import { type CurrentInventory, joinInventory } from './kept.ts'
 import { formerKeys } from './keys.ts'
+import { type MemberCheck, readMembersOnHosts } from './members-on-hosts.ts'
 
 /**
- * Compares the changes that the inventory files lack with etcd's member list. An audit log that was restored from a
- * backup can have a change but lack the later one that reversed it.
+ * Compares the changes that the inventory files lack with etcd's member list or, without quorum, with the hosts. An
+ * audit log that was restored from a backup can have a change but lack the later one that reversed it.
  */
 
 export interface Doubt {
@@ -55,16 +56,21 @@ export async function findDoubt(
   let seen = await askQuorum(formerKeys()(inventory, all), merged, signal)
   // After a recovery, the old members can return and form a quorum of their own where the files expect them.
   if (!seen && !pending.some(isRecovery)) seen = await askQuorum(files.inventory, written, signal)
-  if (!seen) return unconfirmed(name, 'No quorum of its members responded.')
-  const answersFor = (cluster: Cluster) =>
-    affected.map((member) => isAsExpected(cluster, member, seen, pending.some(changesScheme)))
+  const noQuorum = unconfirmed(name, 'No quorum of its members responded.')
+  // Those old members also have their data, so the hosts prove nothing then.
+  if (!seen && pending.some(isRecovery)) return noQuorum
+  const check: MemberCheck = seen
+    ? (cluster, member) => isAsExpected(cluster, member, seen, pending.some(changesScheme))
+    : await readMembersOnHosts(formerKeys()(inventory, all), merged)
+  const answersFor = (cluster: Cluster) => affected.map((member) => check(cluster, member))
   const fits = (cluster: Cluster) => answersFor(cluster).every(({ is }) => is === 'yes')
-  if (fits(merged)) return undefined
+  // Hosts can contradict a change, but only a quorum confirms its addresses.
+  if (fits(merged)) return seen ? undefined : noQuorum
   const reasons = (kind: 'no' | 'unknown') =>
     answersFor(merged)
       .flatMap((answer) => (answer.is === kind ? [answer.why] : []))
       .join('; ')
-  if (reasons('no') === '') return unconfirmed(name, `${reasons('unknown')}.`)
+  if (reasons('no') === '') return seen ? unconfirmed(name, `${reasons('unknown')}.`) : noQuorum
   return {
     cluster: name,
     isContradicted: true,
