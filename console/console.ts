@@ -1,4 +1,5 @@
 import type { IncomingMessage, RequestListener } from 'node:http'
+import { StoreError } from '../audit/record/store.ts'
 import { html } from '../audit/report/markup.ts'
 import { errorPage, type Frame, framed, page, recordLinks } from '../audit/site/frame.ts'
 import { parseRequest, type Query, queryOf, type SiteRequest } from '../audit/site/request.ts'
@@ -20,7 +21,7 @@ type Handler = (visit: Visit, name: string) => Promise<SiteResponse>
 
 /** The console's routes. `*` matches a name. All other paths are audit log pages. */
 const routes: ReadonlyMap<string, Handler> = new Map([
-  ['GET ', clustersPage],
+  ['GET ', homePage],
   ['POST clusters/*', checkCluster],
   ['GET runbooks', runbooksPage],
   ['GET runbooks/*', formPage],
@@ -31,6 +32,18 @@ const routes: ReadonlyMap<string, Handler> = new Map([
   ['POST live/*', decideOnRun],
   ['GET waiting', waitingPage],
 ])
+
+/** The clusters come from the audit log. Without it, the open runs are what an operator needs to see. */
+async function homePage(visit: Visit): Promise<SiteResponse> {
+  try {
+    return await clustersPage(visit)
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error
+    const { content } = await waitingPage(visit)
+    const why = html`<p>The clusters cannot be shown without the audit log. ${error.message}</p>`
+    return page('Cannot read the audit log', [content, why], 503)
+  }
+}
 
 /** Creates the web console. Only a POST from its own pages, by a logged-in user, can change anything. */
 export const createConsole = (parts: ConsoleParts): RequestListener =>

@@ -27,8 +27,10 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
     const steps = shownOfRun(run.status?.view.steps ?? [])
     const loops = loopsAround(steps)
     const headed = new Set([...loops.values()].flat())
+    const isNewSituation = isNew(situationOf(run, options))
     return [
       ...(isNew('head') ? [head] : []),
+      ...(isNewSituation ? headline : []),
       ...(run.status?.reach && isNew('reach') ? reachLines(run, options) : []),
       ...steps
         .filter(
@@ -37,7 +39,7 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
         .toSorted(byTime)
         .flatMap((step) => [...headings(loops.get(step) ?? []), isPhase(step) ? asHeading(step) : step])
         .map((step) => stepLine(step, '', options)),
-      ...(isNew(situationOf(run, options)) ? [...headline, ...frame.slice(1), ...doneLines(run)] : []),
+      ...(isNewSituation ? [...frame.slice(1), ...doneLines(run)] : []),
     ]
   }
 }

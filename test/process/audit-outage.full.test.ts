@@ -8,11 +8,20 @@ import { runMessage } from '../../chatops/message/run-message.ts'
 import { describeRun } from '../../client/run.ts'
 import { auditOutageCode, auditWaitMs } from '../../dsl/util/outage.ts'
 import { type PostgresServer, query, startPostgres, whyNoPostgres } from '../../lab/postgres.ts'
+import { allocatePorts } from '../../lab/ports.ts'
 import { approve, decide, waitingOf } from '../hosts/decisions.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { quorate } from '../support/command.ts'
 import { eventually, until } from '../support/until.ts'
-import { runWithId, type Started, startRun, startWorld, whoIsWhere, type World } from '../support/world.ts'
+import {
+  runWithId,
+  serverProcess,
+  type Started,
+  startRun,
+  startWorld,
+  whoIsWhere,
+  type World,
+} from '../support/world.ts'
 
 /** Tests runs whose audit log in Postgres goes away, and what they say while a member is down. */
 
@@ -136,6 +145,37 @@ describeHere('with the audit log in Postgres', () => {
     await starting
     await run.result()
     expect(await run.status()).not.toHaveProperty('down')
+  })
+
+  campaignTest("the console's home page says what is down during an outage", async () => {
+    const lease = await allocatePorts(1)
+    const origin = `http://127.0.0.1:${lease.ports[0]}/`
+    const server = serverProcess({
+      what: 'the console',
+      command: [join(__dirname, '../../cli/bootstrap.mjs'), 'serve', '--port', String(lease.ports[0])],
+      environment: { ...world.environment, QUORATE_AUDIT: owner },
+      ready: /Console: /,
+      logFile: join(directory, 'console.log'),
+    })
+    await server.start()
+    const token = readFileSync(join(world.directory, 'state/console.token'), 'utf8')
+    const login = await fetch(`${origin}?token=${token}`, { redirect: 'manual' })
+    const cookie = login.headers
+      .getSetCookie()
+      .map((one) => one.replace(/;.*/, ''))
+      .join('; ')
+    const run = await start()
+    await approve(run)
+    await waitingOf(run)
+    const home = eventually(async () =>
+      expect(await (await fetch(origin, { headers: { cookie } })).text()).toMatch(
+        /etcd-1 is down[^]*without the audit log/,
+      ),
+    )
+    await endAfter(home, await postgres.kill()).finally(() => server.stop())
+    lease.release()
+    await approve(run)
+    await run.result()
   })
 
   campaignTest('the guard is evaluated after the wait', async () => {

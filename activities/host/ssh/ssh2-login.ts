@@ -290,5 +290,5 @@ function explain(cause: Error): string {
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
     return 'its address cannot be resolved. Fix the address in the inventory, or check DNS.'
   }
-  return `the connection failed: ${cause.message}. Check the host and the network, and verify "address" and "ssh.port" in the inventory.`
+  return `the connection failed: ${cause.message}. Boot the host if it is off. Otherwise, check the network, and verify "address" and "ssh.port" in the inventory.`
 }
