@@ -151,3 +151,11 @@ tests:
     inputs: { ask: false }
     given: { service.start: { wasRunning: true } }
     expect: { includes: [etcd.binary.switch, service.start, service.restart] }
+
+  - name: a rollback restarts a member that its host has started with the new version
+    given:
+      etcd.inspect: {}
+      etcd.binary.switch: { fails: The host lost power. }
+      service.start: { wasRunning: true }
+    decide: [rollback]
+    expect: { end: rolledBack, includes: [etcd.binary.restore, service.start, service.restart] }

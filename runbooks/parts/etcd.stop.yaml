@@ -21,8 +21,17 @@ steps:
       settings: ${{ inputs.settings }}
       newCertificates: ${{ inputs.newCertificates }}
     undo:
-      - name: '${{ inputs.member }}: start etcd on ${{ inputs.host }} again'
+      - id: again
+        name: '${{ inputs.member }}: start etcd on ${{ inputs.host }} again'
         uses: service.start
+      - id: restart # After a power failure, the host has booted and started etcd before the rollback undid the changes.
+        if: >-
+          has(steps.again.wasRunning) && steps.again.wasRunning &&
+          (inputs.was != "" || inputs.settings.size() > 0 || inputs.newCertificates)
+        name: '${{ inputs.member }}: restart etcd, which was already running'
+        uses: service.restart
+        with:
+          alone: ${{ inputs.alone }}
       - name: ${{ inputs.member }} is healthy on ${{ inputs.host }} again
         gate: etcd.inspect
         with:
