@@ -70,9 +70,7 @@ steps:
   - id: up
     name: the restored cluster is healthy and has a new ID
     gate: etcd.inspect
-    with:
-      at: ${{ inputs.plan.at }}
-      tolerate: [NOSPACE]
+    with: { at: '${{ inputs.plan.at }}', tolerate: [NOSPACE] }
     until: >-
       !(gate.clusterId in ["", inputs.choice.survey.clusterId]) && gate.leader != "" &&
       inputs.plan.seats.all(s, gate.byName[s.member].healthy && gate.byName[s.member].host == s.host) &&
