@@ -172,7 +172,7 @@ describeHere('with the audit log in Postgres', () => {
         /etcd-1 is down[^]*without the audit log/,
       ),
     )
-    await endAfter(home, await postgres.kill()).finally(() => server.stop())
+    await endAfter(endAfter(home, await postgres.kill()), () => server.stop())
     lease.release()
     await approve(run)
     await run.result()

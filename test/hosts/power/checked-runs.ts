@@ -10,6 +10,8 @@ import { findUnflushed, runsEtcd } from './unflushed.ts'
 const dispensable: readonly { readonly path: RegExp; readonly after?: RegExp }[] = [
   // The state of a transfer is rewritten for each pass, and cached hashes are valid for one boot.
   { path: /^\/var\/lib\/quorate\/transfers(\/|$)/ },
+  // The process that waits for a job copies its output to a scratch file, which is removed with the job.
+  { path: /^\/var\/lib\/quorate\/jobs\/[^/]+\/\.view\.\d+$/ },
   // A temporary etcd ends with its host, and its removed log may return.
   { path: /^\/var\/lib\/quorate\/throwaway($|\/[^/]+\.log$)/ },
   // daemontools rewrites its status when it starts, and etcd its preallocated WAL file.
