@@ -125,8 +125,9 @@ export async function stopMember(asked: Stop, context: ActionContext): Promise<v
     leaving && checkRemainingQuorum(target, leaving),
   ])
   if (running !== '') {
-    // The host may have rebooted and started etcd again, so a retry must repeat the stop.
-    await forgetJob(target.remote, jobKey(context))
+    // The host may have rebooted and started etcd again, so a retry must repeat the stop. A plan has stopped nothing.
+    const isPlan = target.remote.readFrom !== undefined
+    if (!isPlan) await forgetJob(target.remote, jobKey(context))
     throw new ActionError(
       `etcd on ${asked.host} was stopped, but ${running}. Find and stop the process on that host, then retry.`,
     )
