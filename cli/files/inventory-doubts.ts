@@ -1,4 +1,4 @@
-import type { Doubt } from '../../worker/inventory/doubts.ts'
+import type { InventoryDoubt } from '../../worker/inventory/doubts.ts'
 import type { CurrentInventory } from '../../worker/inventory/kept.ts'
 import { plainLine, type Terminal } from '../view/terminal.ts'
 
@@ -7,7 +7,7 @@ export async function reportDoubts(
   current: CurrentInventory,
   terminal: Terminal,
   { onlyContradicted = false } = {},
-): Promise<readonly Doubt[]> {
+): Promise<readonly InventoryDoubt[]> {
   if (current.pending.length === 0) return []
   const { findDoubts } = await import('../../worker/inventory/doubts.ts')
   const doubts = (await findDoubts(current)).filter(

@@ -19,7 +19,7 @@ import { type MemberCheck, readMembersOnHosts } from './members-on-hosts.ts'
  * audit log that was restored from a backup can have a change but lack the later one that reversed it.
  */
 
-export interface Doubt {
+export interface InventoryDoubt {
   readonly cluster: string
   /** False if the members could not be asked. */
   readonly isContradicted: boolean
@@ -34,7 +34,7 @@ export const clustersWithPending = ({ pending }: Pick<CurrentInventory, 'pending
 ]
 
 /** Returns a doubt for each cluster whose members do not confirm its pending changes. */
-export async function findDoubts(current: CurrentInventory): Promise<readonly Doubt[]> {
+export async function findDoubts(current: CurrentInventory): Promise<readonly InventoryDoubt[]> {
   const found = await Promise.all(clustersWithPending(current).map((name) => findDoubt(current, name)))
   return found.filter((doubt) => doubt !== undefined)
 }
@@ -43,7 +43,7 @@ export async function findDoubt(
   current: CurrentInventory,
   name: string,
   signal?: AbortSignal,
-): Promise<Doubt | undefined> {
+): Promise<InventoryDoubt | undefined> {
   const { inventory, files, all } = current
   const [merged, written] = [inventory?.clusters[name], files.inventory.clusters[name]]
   if (!inventory || !merged || !written) return undefined
@@ -80,7 +80,7 @@ export async function findDoubt(
   }
 }
 
-const unconfirmed = (cluster: string, why: string): Doubt => ({
+const unconfirmed = (cluster: string, why: string): InventoryDoubt => ({
   cluster,
   isContradicted: false,
   message: `Could not confirm the changes that the audit log has for ${cluster}. ${why}`,
