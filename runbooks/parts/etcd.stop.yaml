@@ -28,7 +28,7 @@ steps:
         if: >-
           has(steps.again.wasRunning) && steps.again.wasRunning &&
           (inputs.was != "" || inputs.settings.size() > 0 || inputs.newCertificates)
-        name: '${{ inputs.member }}: restart etcd, which was already running'
+        name: '${{ inputs.member }}: restart etcd if a reboot started it too early'
         uses: service.restart
         with:
           alone: ${{ inputs.alone }}
