@@ -37,9 +37,9 @@ const host = {
   exec: async ({ argv }: { argv: readonly string[] }) => sh(argv.slice(1)),
 } as unknown as RemoteHost
 
-// To simulate a power loss, this mv kills the calling script just before rename number CRASH.
+// To simulate a power loss, this mv kills the script and the calling subshell just before rename number CRASH.
 const mv = execFileSync('sh', ['-c', 'command -v mv'], { encoding: 'utf8' }).trim()
-const crashing = `#!/bin/sh\necho >>"$COUNT"\n[ "$(wc -l <"$COUNT")" -ne "$CRASH" ] || kill -9 "$PPID" $$\nexec ${mv} "$@"\n`
+const crashing = `#!/bin/sh\necho >>"$COUNT"\n[ "$(wc -l <"$COUNT")" -ne "$CRASH" ] || kill -9 "$SCRIPT" "$PPID" $$\nexec ${mv} "$@"\n`
 writeFileSync(join(root, 'mv'), crashing, { mode: 0o755 })
 
 /** Returns true if the script ran to completion. */
@@ -47,7 +47,7 @@ function perform(script: string, words: readonly string[], crashAt = 0): boolean
   const COUNT = join(root, 'count')
   rmSync(COUNT, { force: true })
   const env = { PATH: `${root}:${process.env['PATH']}`, COUNT, CRASH: String(crashAt) }
-  const { code, stderr } = sh(['-c', script, 'dir', ...words], env)
+  const { code, stderr } = sh(['-c', `export SCRIPT=$$\n${script}`, 'dir', ...words], env)
   if (code !== null && code !== 0) throw new Error(stderr)
   return code === 0
 }
