@@ -12,7 +12,7 @@ export interface DownMember {
   readonly changedMs: number
 }
 
-/** What an action does to a member. Any other disruption leaves the member in an unknown state. */
+/** An action's effect on a member. Any other disruption leaves the member in an unknown state. */
 export type ServiceChange = 'stops' | 'starts' | 'removes'
 
 export interface Services {

@@ -7,7 +7,7 @@ import { inventoryLog } from './log.ts'
 import type { SharingOptions } from './shared.ts'
 
 export interface DroppingOptions extends Pick<SharingOptions, 'inventory' | 'archive' | 'say'> {
-  /** Whether a run holds the cluster's lock. Its members and its inventory can then differ for a while. */
+  /** True if a run holds the cluster's lock. Its members and its inventory can then differ for a while. */
   readonly isLocked: (cluster: string) => Promise<boolean>
 }
 

@@ -141,7 +141,7 @@ export interface Action extends ActionSpec {
    * input.
    */
   readonly complete?: (given: Values, input?: Values) => Json
-  /** What the action does to the members that its input names, so that a run can say which ones it has stopped. */
+  /** The action's effect on the members that its input names, so that a run can say which ones it has stopped. */
   readonly service?: ServiceChange
   /** Set for a custom action, which a user defined in a file. */
   readonly ofUser?: true

@@ -6,7 +6,7 @@ import { commandName, newRunKey, performCall, runDirectly, type RunHooks } from 
 import type { PowerSite } from './site.ts'
 import { findUnflushed, runsEtcd } from './unflushed.ts'
 
-/** What need not survive a power cut. Without `after`, this applies after any command. */
+/** Paths that need not survive a power cut. Without `after`, this applies after any command. */
 const dispensable: readonly { readonly path: RegExp; readonly after?: RegExp }[] = [
   // The state of a transfer is rewritten for each pass, and cached hashes are valid for one boot.
   { path: /^\/var\/lib\/quorate\/transfers(\/|$)/ },

@@ -134,7 +134,7 @@ async function play(procedure: Procedure, cuts: readonly Cut[]) {
     await outages.restore()
     if (end.kind !== 'done' && end.kind !== 'rolledBack') throw new Error(describeEnd(end))
     const left = cuts.length === 0 ? await readState(site, living) : undefined
-    // What the run has left must survive another power cut.
+    // The run's results must survive another power cut.
     await Promise.all(living.map((host) => lab.kill(host)))
     await Promise.all([...living, ...(end.kind === 'done' ? [] : dead)].map((host) => lab.boot(host)))
     await untilSound(site, 3)

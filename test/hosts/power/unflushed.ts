@@ -14,7 +14,7 @@ export interface Unflushed {
   readonly disk: string
 }
 
-/** What the operating system and the container runtimes write by themselves. Docker's containers are compared. */
+/** Paths that the operating system and the container runtimes write. Docker's containers are compared. */
 const ofOthers = {
   root: String.raw`\./(var/(log|tmp|cache)|etc/cni|opt/(cni|containerd)|usr/libexec|root/\.docker|etc/\.[^/]*)`,
   varLib: String.raw`\./(containerd|kubelet|systemd|sudo|private|haproxy|dbus|docker/([^c].*|containerd)|docker/containers/[^/]*/([^ch].*|hosts|hostname|checkpoints|[^/]*\.log))`,

@@ -97,7 +97,7 @@ export function changesBetween(before: EndState, after: EndState): EndState {
   return Object.fromEntries(names.map((name) => [name, after[name] ?? 'removed']))
 }
 
-/** What may remain after a rollback. */
+/** Changes that may remain after a rollback. */
 const keptByRollback = [
   // Copies of data and staged binaries are never deleted by a rollback, but by etcd-clean-up.
   /^\w+ \/var\/lib\/(etcd\.quorate-RUN|quorate\/database_var_lib_etcd\.quorate-RUN)/,
