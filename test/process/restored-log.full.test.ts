@@ -6,7 +6,7 @@ import { openStore } from '../../audit/record/open.ts'
 import { serveSite } from '../../audit/site/serve.ts'
 import { type PostgresServer, startPostgres } from '../../lab/postgres.ts'
 import { approve, waitingOf } from '../hosts/decisions.ts'
-import { campaignTest, inCampaign, sampled } from '../support/breadth.ts'
+import { campaignTest, sampled } from '../support/breadth.ts'
 import { quorate } from '../support/command.ts'
 import { untilSound } from '../support/membership.ts'
 import { lastRelease } from '../support/open-runs.ts'
@@ -25,15 +25,6 @@ steps:
   - { id: second, uses: etcd.inspect, with: { cluster: demo } }
   - { id: finish, approve: { message: 'Finish?' } }
   - { id: third, uses: etcd.inspect, with: { cluster: demo } }
-`
-
-const inventoryOnly = `runbook: 1
-name: inventory-only
-title: Move a member in the inventory
-inputs: { cluster: { type: cluster }, to: { type: host } }
-cluster: \${{ inputs.cluster }}
-steps:
-  - { uses: inventory.move, with: { cluster: demo, member: etcd-1, host: '\${{ inputs.to }}' } }
 `
 
 describe.each(sampled(['SQLite', 'Postgres', 'SQLite, refilled by the last release']))('%s', (variant) => {
@@ -59,11 +50,7 @@ describe.each(sampled(['SQLite', 'Postgres', 'SQLite, refilled by the last relea
     return run
   }
 
-  /** A move and its reversal leave the members as they were, so only the campaign takes the time to move them. */
-  const moveTo = (to: string) =>
-    inCampaign
-      ? finished('etcd-migrate-node', { member: 'etcd-1', to, stable: '200ms' })
-      : finished('inventory-only', { to })
+  const moveTo = (to: string) => finished('etcd-migrate-node', { member: 'etcd-1', to, stable: '200ms' })
 
   async function pass(run: Started, question: string): Promise<void> {
     await until(`the question ${question}`, async () => (await waitingOf(run)).failure.step === question)
@@ -83,7 +70,6 @@ describe.each(sampled(['SQLite', 'Postgres', 'SQLite, refilled by the last relea
 
   beforeAll(async () => {
     writeFileSync(join(directory, 'two-questions.yaml'), twoQuestions)
-    writeFileSync(join(directory, 'inventory-only.yaml'), inventoryOnly)
     postgres = variant === 'Postgres' ? await startPostgres() : undefined
     audit = (await postgres?.createDatabase('record')) ?? ''
     const key = settings().QUORATE_AUDIT_KEY

@@ -3,7 +3,7 @@ import { createWriteStream, existsSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Client, WorkflowHandle } from '@temporalio/client'
+import { type Client, WorkflowFailedError, type WorkflowHandle } from '@temporalio/client'
 import { parse } from 'yaml'
 import { type TemporalConnection, openConnection } from '../../client/connection.ts'
 import { bracketed } from '../../dsl/util/address.ts'
@@ -155,6 +155,10 @@ async function resultOf(handle: WorkflowHandle, client: Client): Promise<RunResu
   const result: Promise<RunResult> = client.withAbortSignal(ended.signal, () => handle.result())
   try {
     return await Promise.race([result, failWhenWaiting()])
+  } catch (error) {
+    // The summary of a test run shows only the start of the stack, and Temporal's own message gives no reason.
+    if (error instanceof WorkflowFailedError) error.stack = `${error.cause?.message}\n${error.stack}`
+    throw error
   } finally {
     ended.abort()
     // A query that is still pending when its connection closes would fail whichever test is running.
