@@ -37,6 +37,8 @@ export function createEtcdClient(endpoint: string, tls?: EtcdTls) {
   const secure = tls && credentials.createSsl(tls.ca, tls.key, tls.cert)
   const client = new Client(endpoint, secure ?? credentials.createInsecure(), {
     'grpc.enable_retries': 0,
+    // Otherwise a new client shares the connection of an older one, which hangs after a host has lost its power.
+    'grpc.use_local_subchannel_pool': 1,
     // Use short delays, because the client measures how soon a member recovers.
     'grpc.initial_reconnect_backoff_ms': 50,
     'grpc.max_reconnect_backoff_ms': 200,

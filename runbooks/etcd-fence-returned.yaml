@@ -54,5 +54,6 @@ steps:
 outputs:
   fenced: ${{ steps.leftOut.back }}
   rewritten: ${{ steps.leftOut.damagedFences }}
+  unchecked: ${{ steps.leftOut.uncheckedFences }} # Their fences could not be read.
   away: ${{ steps.leftOut.away }}
   written: ${{ steps.leftOut.written }}

@@ -117,6 +117,20 @@ tests:
       includes: [service.disable: { host: host-2 }, service.enable: { host: host-1 }]
       never: [service.enable: { host: host-2 }]
 
+  - name: a rollback keeps a fence that was there before the run
+    inputs: { approved: false }
+    given:
+      recover.survey:
+        hosts:
+          - { host: host-1, member: etcd-1, reachable: true, service: running, data: there }
+          - { host: host-2, member: '', reachable: true, service: stopped, data: there, fenced: true }
+          - { host: host-3, member: etcd-3, reachable: false, service: unknown, data: unknown }
+    decide: [rollback]
+    expect:
+      end: rolledBack
+      includes: [service.enable: { host: host-1 }]
+      never: [service.enable: { host: host-2 }]
+
   - name: a person chooses between data that differs, even if the loss was approved
     given: { recover.survey: { differ: etcd-1 and etcd-2 differ. } }
     expect: { end: waiting, message: etcd-1 and etcd-2 differ., never: [survivor.try] }

@@ -1,3 +1,4 @@
+import { membersIn } from '../inventory/member-status.ts'
 import { orElse } from '../util/attempt.ts'
 import { elapsed } from '../util/duration.ts'
 import { ExpressionError, holds } from './expression.ts'
@@ -106,9 +107,13 @@ function firstFalse(condition: Expression, scope: PollCondition['scope']): strin
   return orElse(() => parts.find(isFalse)?.trim()) ?? condition.source
 }
 
-/** Returns the problems listed in an output. If the output lists no problems, returns the output as JSON. */
+/** Returns the problems listed in an output. Without any, describes its members, or else returns it as JSON. */
 function described(output: Json): string {
   const problems = isRecord(output) ? output['problems'] : undefined
   if (Array.isArray(problems) && problems.length > 0) return problems.join(' ')
-  return shortened(JSON.stringify(output), 800)
+  const members = membersIn(output)?.map(
+    ({ name, host, version, healthy }) =>
+      `${name} (${version}) on ${host} is ${healthy ? '' : 'not '}healthy.`,
+  )
+  return shortened(members?.join(' ') ?? JSON.stringify(output), 800)
 }

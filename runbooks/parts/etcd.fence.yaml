@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.fence
-description: Stops every reachable old member and prevents it from starting. A rollback undoes both, but spares stay fenced.
+description: Stops every reachable old member and prevents it from starting. A rollback undoes both, but keeps earlier fences.
 inputs:
   cluster: { type: cluster }
   choice: { type: output, of: recover.choose }
@@ -24,5 +24,5 @@ steps:
       - id: disable
         uses: service.disable
         undo:
-          - if: node.host in inputs.choice.oldHosts # An enabled spare would start etcd without data at its next boot.
+          - if: node.host in inputs.choice.oldHosts && !has(node.fenced) # A spare would start without data at boot.
             uses: service.enable

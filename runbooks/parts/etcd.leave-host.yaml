@@ -23,6 +23,9 @@ steps:
       gate.members.all(m, m.name == inputs.member || m.healthy)
     every: 200ms
     timeout: 1m
+    else: >-
+      ${{ inputs.member }} must be stopped, and all other members healthy. If ${{ inputs.from }} has rebooted and started
+      it again, roll back and start a new run.
   - id: address
     name: '${{ inputs.member }}: update its peer address'
     uses: etcd.member.update

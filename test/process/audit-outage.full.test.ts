@@ -9,9 +9,10 @@ import { describeRun } from '../../client/run.ts'
 import { auditOutageCode, auditWaitMs } from '../../dsl/util/outage.ts'
 import { type PostgresServer, query, startPostgres, whyNoPostgres } from '../../lab/postgres.ts'
 import { allocatePorts } from '../../lab/ports.ts'
-import { approve, decide, waitingOf } from '../hosts/decisions.ts'
+import { approve, decide, failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { quorate } from '../support/command.ts'
+import { untilSound } from '../support/membership.ts'
 import { eventually, until } from '../support/until.ts'
 import {
   runWithId,
@@ -46,6 +47,17 @@ steps:
     until: gate.healthy
 `
 
+const staysStopped = `runbook: 1
+name: stays-stopped
+title: Stop a member, and check that it stays stopped
+inputs: { cluster: { type: cluster } }
+cluster: \${{ inputs.cluster }}
+steps:
+  - { uses: service.stop, with: { cluster: demo, host: h1 } }
+  - approve: { message: Check it? }
+  - { gate: etcd.inspect, with: { cluster: demo }, until: '!gate.healthy', timeout: 3s }
+`
+
 /** Ends a fault even if the wait fails, so that later tests have a working server. */
 async function endAfter<Value>(wait: Promise<Value>, end: () => Promise<unknown>): Promise<Value> {
   try {
@@ -65,6 +77,7 @@ describeHere('with the audit log in Postgres', () => {
   let world: World
   beforeAll(async () => {
     writeFileSync(join(directory, 'stop-start.yaml'), runbook)
+    writeFileSync(join(directory, 'stays-stopped.yaml'), staysStopped)
     postgres = await startPostgres()
     owner = await postgres.createDatabase('record')
     const key = join(directory, 'seal.pem')
@@ -145,6 +158,22 @@ describeHere('with the audit log in Postgres', () => {
     await starting
     await run.result()
     expect(await run.status()).not.toHaveProperty('down')
+  })
+
+  test('a member that has come back is no longer called down once a failed gate has seen it', async () => {
+    const run = await startRun(world.connection, 'stays-stopped', { cluster: 'demo' })
+    await waitingOf(run)
+    await world.lab.startHost('h1')
+    await untilSound(world, 3)
+    await approve(run)
+    await eventually(async () =>
+      expect((await waitingOf(run)).failure.message).toMatch(
+        /Last result: etcd-1 \(3\..*\) on h1 is healthy/,
+      ),
+    )
+    expect(await printed('show', run.id)).not.toContain('is down')
+    await decide(run, 'abort')
+    await failureMessage(run)
   })
 
   campaignTest("the console's home page says what is down during an outage", async () => {

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { quorate } from '../support/command.ts'
 import { untilSound } from '../support/membership.ts'
+import { untilLeaderless } from '../support/recovery.ts'
 import { eventually } from '../support/until.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
 import { actingOn } from '../hosts/acting.ts'
@@ -71,6 +72,7 @@ test('the data that a move set aside is listed with its run, and removed once it
 test('after a restore, one copy of the former data stays, and all of them while a member is down', async () => {
   await outputsOf('etcd-backup')
   for (const host of ['h2', 'h3']) await world.lab.kill(host)
+  await untilLeaderless(world)
   const restoring = await start('etcd-restore-snapshot', { stable: '200ms' })
   await approve(restoring)
   await restoring.result()

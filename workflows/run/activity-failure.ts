@@ -1,4 +1,5 @@
 import { type ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
+import { type ClusterStatus, clusterStatusIn } from '../../dsl/inventory/member-status.ts'
 import { harmIn } from '../../dsl/program/harm.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { StepFailure } from '../interpreter/failure.ts'
@@ -19,6 +20,10 @@ export function stepFailure({ cause }: ActivityFailure, isRead: boolean): StepFa
   }
   return new StepFailure(kind, cause?.message ?? 'the activity failed without reporting a reason')
 }
+
+/** Returns the members as a gate last saw them before it timed out. */
+export const lastSight = ({ cause }: ActivityFailure): ClusterStatus | undefined =>
+  cause instanceof ApplicationFailure ? clusterStatusIn(cause.details?.[0]) : undefined
 
 const kinds: Readonly<Record<string, FailureKind>> = {
   InputError: 'refused',

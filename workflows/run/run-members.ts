@@ -64,19 +64,22 @@ export class RunMembers {
     const sinceMs = Date.now()
     const end = change && this.#tracker?.begin({ change, with: call.with }, sinceMs)
     this.#publish()
+    const saw = (sight: ClusterStatus | undefined): void => {
+      this.sight = sight ?? this.sight
+      if (sight && (call.with['cluster'] ?? identity.cluster) === identity.cluster)
+        this.#tracker?.saw(sight.members, sinceMs)
+      this.#publish()
+    }
     return {
       done: (output: Json): void => {
         end?.('done', Date.now())
         const members = membersIn(output)
-        if (members) this.sight = { atMs: Date.now(), members }
-        if (members && (call.with['cluster'] ?? identity.cluster) === identity.cluster)
-          this.#tracker?.saw(members, sinceMs)
-        this.#publish()
+        saw(members && { atMs: Date.now(), members })
       },
-      failed: ({ kind, code }: StepFailure): void => {
+      failed: ({ kind, code }: StepFailure, sight?: ClusterStatus): void => {
         const isUnchanged = kind === 'refused' || (kind === 'failed' && code === auditOutageCode)
         end?.(isUnchanged ? 'unchanged' : 'failed', Date.now())
-        this.#publish()
+        saw(sight)
       },
     }
   }

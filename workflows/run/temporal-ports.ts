@@ -9,7 +9,7 @@ import {
 } from '@temporalio/workflow'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
-import { actionErrorTypes, stepFailure } from './activity-failure.ts'
+import { actionErrorTypes, lastSight, stepFailure } from './activity-failure.ts'
 import { RunCancelled, refused } from '../interpreter/failure.ts'
 import { historyIsFull, historyIsLong } from './history.ts'
 import { interruptible } from './interruptible.ts'
@@ -125,7 +125,7 @@ export class TemporalPorts implements Ports {
     } catch (error) {
       if (!(error instanceof ActivityFailure)) throw error
       const failure = stepFailure(error, isRead)
-      tracked.failed(failure)
+      tracked.failed(failure, lastSight(error))
       throw failure.code === 'cancelled' && this.#session.cancelRequested ? new RunCancelled() : failure
     }
   }

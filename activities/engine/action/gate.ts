@@ -1,7 +1,7 @@
 // A gate polls inside a single activity. Polling from the workflow would add 150 events to the history every ten
 // seconds and would be too slow to detect a brief failure.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { membersIn } from '../../../dsl/inventory/member-status.ts'
+import { type ClusterStatus, membersIn } from '../../../dsl/inventory/member-status.ts'
 import { poll } from '../../../dsl/expression/poll.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { GateCall } from '../../../workflows/contract/ports.ts'
@@ -15,9 +15,20 @@ interface Polling {
   readonly onProgress: (progress: Progress) => void
 }
 
-/** Polls a gate until its condition is met. On timeout, throws an `ActionError` with the last problems observed. */
+/** Thrown when a gate times out. */
+export class GateTimeout extends ActionError {
+  /** The members as the gate last saw them. */
+  readonly sight: ClusterStatus | undefined
+
+  constructor(message: string, sight: ClusterStatus | undefined) {
+    super(message)
+    this.sight = sight
+  }
+}
+
+/** Polls a gate until its condition is met. On timeout, throws a `GateTimeout` with the last problems observed. */
 export function pollGate(gate: GateCall, { look, signal, onProgress }: Polling): Promise<Json> {
-  let latest: Pick<Progress, 'members' | 'atMs'> = {}
+  let latest: ClusterStatus | undefined
   return poll(gate, {
     async look(ms) {
       const output = await look(ms)
@@ -28,7 +39,7 @@ export function pollGate(gate: GateCall, { look, signal, onProgress }: Polling):
     now: () => Date.now(),
     passing,
     onProgress: (text, holds) => onProgress({ text, ...(holds && { holds }), ...latest }),
-    closed: (message) => new ActionError(message),
+    closed: (message) => new GateTimeout(message, latest),
     pause: async (ms) => {
       await sleep(ms, undefined, { signal }).catch(() => undefined)
       signal.throwIfAborted()

@@ -23,7 +23,7 @@ import {
   UnknownOutcomeError,
 } from '../../common/failure.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
-import { pollGate } from '../action/gate.ts'
+import { GateTimeout, pollGate } from '../action/gate.ts'
 import { runGuards, acquireDisruptionLock } from './guards.ts'
 import { type HeldLocks, requireLocks, withGuardedCluster } from './run-lock.ts'
 import { completeContext, type OwnParts } from './context.ts'
@@ -187,6 +187,7 @@ function toFailure(error: Classified, isOutage = false): ApplicationFailure {
         ...(isOutage && { code: auditOutageCode }),
         ...refusalFields(error),
         ...(needs && { needs }),
+        ...(error instanceof GateTimeout && error.sight),
       },
     ],
     cause: error,

@@ -30,18 +30,18 @@ export const inventoryLeftOut = defineAction({
     damagedFences: z
       .array(z.string())
       .describe('Other reachable hosts whose fence blocks nothing, unless their member is running'),
+    uncheckedFences: z.array(z.string()).describe('Other hosts whose fence could not be read'),
     written: z
       .array(z.string())
       .describe('Messages about writes that returned hosts accepted after forming their own quorum'),
   }),
   example: { cluster: 'demo' },
-  complete: (given) => ({ written: [], damagedFences: [], ...given }),
+  complete: (given) => ({ written: [], damagedFences: [], uncheckedFences: [], ...given }),
   timeoutMs: 30 * 60_000,
   run: async ({ cluster }, context) => {
     const { leftOut = [] } = clusterNamed(context.inventory, cluster)
-    const damaged = findDamagedFences(clusterNamed(context.inventory, cluster), context)
-    if (leftOut.length === 0)
-      return { back: [], foreign: [], away: [], written: [], damagedFences: await damaged }
+    const fences = checkFences(clusterNamed(context.inventory, cluster), context)
+    if (leftOut.length === 0) return { back: [], foreign: [], away: [], written: [], ...(await fences) }
     const seen = await inspectCurrentMembers(context, cluster)
     const looks = await Promise.all(leftOut.map((host) => lookAt(etcdHost({ cluster, host }, context), seen)))
     const hosts = (state: Look['state']) =>
@@ -50,14 +50,13 @@ export const inventoryLeftOut = defineAction({
       back: hosts('back'),
       foreign: looks.flatMap(({ why }) => why ?? []),
       away: hosts('away'),
-      damagedFences: await damaged,
+      ...(await fences),
       written: await findReturnedWrites(context, cluster, hosts('back')),
     }
   },
 })
 
-/** Skips hosts that cannot be read. `etcd.survey` reports those. */
-async function findDamagedFences(cluster: Cluster, context: ActionContext): Promise<string[]> {
+async function checkFences(cluster: Cluster, context: ActionContext) {
   const isDamaged = async (host: string): Promise<boolean> => {
     const { remote, layout } = etcdHost({ cluster, host }, context)
     if ((await readFence(remote, layout)).state !== 'damaged') return false
@@ -65,7 +64,10 @@ async function findDamagedFences(cluster: Cluster, context: ActionContext): Prom
   }
   const hosts = [...Object.values(cluster.members), ...cluster.spares]
   const answers = await Promise.allSettled(hosts.map(isDamaged))
-  return hosts.filter((_, at) => answers[at]?.status === 'fulfilled' && answers[at].value)
+  return {
+    damagedFences: hosts.filter((_, at) => answers[at]?.status === 'fulfilled' && answers[at].value),
+    uncheckedFences: hosts.filter((_, at) => answers[at]?.status === 'rejected'),
+  }
 }
 
 interface Look {

@@ -28,6 +28,7 @@ export const surveyed = fieldsFrom(
     hosts: z.array(
       fieldsFrom(hostView, 'host', 'member', 'reachable', 'service', 'data', 'readable', 'clusterId').extend({
         leaderLostAt: hostView.shape.leaderLostAt.default(''),
+        fenced: hostView.shape.fenced,
       }),
     ),
   })

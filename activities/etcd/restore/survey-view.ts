@@ -11,7 +11,7 @@ import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
 const text = z.string()
 const whole = z.int()
 
-/** The state of one host. Unknown fields are "", 0 or false, never missing. */
+/** The state of one host. Unknown fields are "", 0 or false, never missing. `fenced` is the exception. */
 export const hostView = z.strictObject({
   host: text.describe('The host'),
   member: text.describe('Its member in the inventory; "" on a spare'),
@@ -20,6 +20,7 @@ export const hostView = z.strictObject({
   service: z
     .enum(['running', 'restarting', 'stopped', 'unknown'])
     .describe('State of etcd in the service manager'),
+  fenced: z.literal(true).optional().describe('Present if etcd on the host is fenced and not running'),
   answers: z.boolean().describe('True if etcd on the host responds to clients, with or without a leader'),
   data: z.enum(['there', 'none', 'unknown']).describe('State of the data directory'),
   open: z.boolean().describe('True if a process has the database open'),

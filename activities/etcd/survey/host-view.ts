@@ -25,6 +25,7 @@ export function hostViewOf(seen: ObservedHost): HostView {
     owner,
     path,
     leaderLostAt,
+    ...(seen.fenced && service !== 'running' && { fenced: true }),
     why: whyUnread(seen),
     answers: status !== undefined,
     open: seen.open === 'yes',

@@ -50,4 +50,9 @@ describeOnHosts('a fence that an earlier release did not flush', () => {
     await outputsOf('etcd-start-members', { members: ['etcd-2'], liftFence: true })
     await shell(world.lab, 'h2', `test ! -e ${fence}`)
   })
+
+  test('is listed as unchecked while its host is off', async () => {
+    await world.lab.kill('h1')
+    expect(await outputsOf('etcd-fence-returned')).toMatchObject({ rewritten: [], unchecked: ['h1'] })
+  })
 })

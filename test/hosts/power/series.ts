@@ -11,7 +11,14 @@ import { describeOnHosts } from '../world.ts'
 import { runDirectly } from './direct-run.ts'
 import { type Change, createOutages, type Cut } from './outages.ts'
 import { type PowerSite, type SiteOptions, startSite } from './site.ts'
-import { changesBetween, findDamage, readState, unexplained, watchMembers } from './witness.ts'
+import {
+  changesBetween,
+  describeServices,
+  findDamage,
+  readState,
+  unexplained,
+  watchMembers,
+} from './witness.ts'
 
 export interface Procedure {
   readonly name: string
@@ -137,7 +144,9 @@ async function play(procedure: Procedure, cuts: readonly Cut[]) {
     // The run's results must survive another power cut.
     await Promise.all(living.map((host) => lab.kill(host)))
     await Promise.all([...living, ...(end.kind === 'done' ? [] : dead)].map((host) => lab.boot(host)))
-    await untilSound(site, 3)
+    await untilSound(site, 3).catch(async (error: unknown) => {
+      throw new Error(`${messageOf(error)} ${await describeServices(site, living)}`)
+    })
     await moreWrites(writer, 1)
     await writer.stop()
     const { lost } = await verified(site, writer)

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createEtcdClient } from '../../../lab/etcd-client.ts'
+import { createEtcdClient, type EtcdClient } from '../../../lab/etcd-client.ts'
 import { shell } from '../world.ts'
 import { runKeys } from './direct-run.ts'
 import type { PowerSite } from './site.ts'
@@ -10,20 +10,25 @@ export type EndState = Readonly<Record<string, string>>
 
 /** Asks every host for its member ID until `stop`, which returns the members that answered on two hosts at once. */
 export function watchMembers({ endpoints }: PowerSite) {
-  const clients = endpoints.map((endpoint) => createEtcdClient(endpoint))
+  const clients = new Map<string, EtcdClient>()
   const twice = new Set<string>()
   const stopped = new AbortController()
-  const ask = async (client: (typeof clients)[number]) =>
-    client.status().then(
-      ({ clusterId, memberId }) => `${clusterId}/${memberId}`,
-      () => undefined,
-    )
+  async function ask(endpoint: string): Promise<string | undefined> {
+    const client = clients.get(endpoint) ?? createEtcdClient(endpoint)
+    clients.set(endpoint, client)
+    const status = await client.status().catch(() => undefined)
+    if (status) return `${status.clusterId}/${status.memberId}`
+    // The connection can hang for a minute after its host has lost its power.
+    client.close()
+    clients.delete(endpoint)
+    return undefined
+  }
   const latest: (string | undefined)[] = []
-  const watching = clients.map(async (client, at) => {
+  const watching = endpoints.map(async (endpoint, at) => {
     while (!stopped.signal.aborted) {
-      const member = (latest[at] = await ask(client))
+      const member = (latest[at] = await ask(endpoint))
       // The other host's answer may be old, so it is asked again.
-      const other = clients.find(
+      const other = endpoints.find(
         (_, index) => index !== at && member !== undefined && latest[index] === member,
       )
       if (member !== undefined && other && (await ask(other)) === member) twice.add(member)
@@ -33,8 +38,8 @@ export function watchMembers({ endpoints }: PowerSite) {
   return {
     async stop(): Promise<readonly string[]> {
       stopped.abort()
-      for (const client of clients) client.close()
       await Promise.allSettled(watching)
+      for (const client of clients.values()) client.close()
       return [...twice]
     },
   }
@@ -55,6 +60,12 @@ done`
  */
 export async function findDamage({ lab }: PowerSite, hosts: readonly string[]): Promise<readonly string[]> {
   return (await Promise.all(hosts.map((host) => shell(lab, host, listDamage)))).filter(Boolean)
+}
+
+/** Returns the state and the last log lines of etcd on each host. */
+export async function describeServices({ lab }: PowerSite, hosts: readonly string[]): Promise<string> {
+  const script = 'hostname; systemctl status --no-pager --full --lines=3 etcd | cut -c 1-400'
+  return (await Promise.all(hosts.map((host) => shell(lab, host, script)))).join('\n')
 }
 
 /** Describes each file but jobs, transfers and backups, which differ in every run. A member's data counts as one. */
