@@ -54,8 +54,9 @@ export function createCollector(options: CollectorOptions) {
   return {
     /**
      * Records the runs that finished since the last pass and are not yet in the audit log. The first pass covers all runs
-     * that Temporal still retains, and marks the active runs that lack steps. A run is recorded regardless of how it finished and whether the store was reachable at
-     * the time. Several processes can collect concurrently. Throws if Temporal cannot be queried.
+     * that Temporal still retains, and marks the active runs that lack steps. A run is recorded regardless of how
+     * it finished and whether the store was reachable at the time. Several processes can collect concurrently. Throws if
+     * Temporal cannot be queried.
      */
     async pass(signal?: AbortSignal): Promise<Collected> {
       const { sinceMs, end } = window.begin()
