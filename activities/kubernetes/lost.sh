@@ -22,7 +22,7 @@
 data=$1 copy=$2 name=$3 log=$4 after=$5 most=$6 skipped=$7
 shift 7
 
-throwaway_clean() { rm -rf "$copy"; }
+throwaway_clean() { remove_entry "$copy"; }
 throwaway_begin
 copy_directory "$data" "$copy" "$log"
 throwaway_start "$copy" "$name" --force-new-cluster

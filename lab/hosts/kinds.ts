@@ -119,8 +119,9 @@ echo $! >/run/etcd.pid
 pid=$(cat /run/etcd.pid 2>/dev/null) || exit 3
 [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = etcd ] || exit 3
 `,
-    'etcd-enable': '#!/bin/sh\nrm -f /etc/etcd/disabled\n',
-    'etcd-disable': '#!/bin/sh\ntouch /etc/etcd/disabled\n',
+    'etcd-enable': '#!/bin/sh\n[ ! -d /etc/etcd ] || { rm -f /etc/etcd/disabled && sync /etc/etcd; }\n',
+    'etcd-disable':
+      '#!/bin/sh\nmkdir -p /etc/etcd && touch /etc/etcd/disabled && sync /etc/etcd/disabled /etc/etcd /etc\n',
   }).map(([name, text]) => ({ path: `${scriptsDir.slice(1)}/${name}`, text, mode: 0o755 }))
 }
 

@@ -18,7 +18,7 @@ shift 2
 throwaway_begin
 throwaway_ids=$(ids_of "$data")
 throwaway_data=$(mktemp -d "${TMPDIR:-/tmp}/quorate-try.XXXXXX") || exit 1
-throwaway_clean() { rm -rf "$throwaway_data"; }
+throwaway_clean() { remove_entry "$throwaway_data"; }
 chmod 0700 "$throwaway_data"
 unset_settings
 said() { grep -q -E "$1" "$mark.log"; }

@@ -10,7 +10,6 @@
 # Output: `ready URL [DIRECTORY OF crt AND key]`, and after `save` the lines of `verify_snapshot`.
 
 . ./throwaway-functions.sh
-. ../../host/files/durable-functions.sh
 . ../../host/files/even-functions.sh
 . ../backup/snapshot-functions.sh
 

@@ -15,11 +15,10 @@
 
 . ./throwaway-functions.sh
 . ./copy-directory-function.sh
-. ../../host/files/durable-functions.sh
 
 data=$1 kept=$2 name=$3 id=$4 peer=$5 throwaway_advertise=$6 owner=$7 log=$8
 
-throwaway_clean() { rm -rf "$kept.part"; }
+throwaway_clean() { remove_entry "$kept.part"; }
 throwaway_begin
 if [ ! -d "$kept" ]; then
   copy_directory "$data" "$kept.part" "$log"

@@ -11,7 +11,6 @@
 
 . ./throwaway-functions.sh
 . ./copy-directory-function.sh
-. ../../host/files/durable-functions.sh
 . ../backup/snapshot-functions.sh
 
 data=$1 copy=$2 name=$3 snapshot=$4 log=$5

@@ -30,6 +30,7 @@
 # The functions exit with code 85 if etcd fails. If the data has authentication enabled and the login is rejected, etcd
 # is restarted with a certificate for `root`.
 
+. ../../host/files/durable-functions.sh
 . ../../host/files/even-functions.sh
 . ../../host/files/owner-function.sh
 . ../../host/inspect/port-state.sh
@@ -64,14 +65,14 @@ throwaway_exit() {
   trap '' HUP INT TERM
   throwaway_stop
   throwaway_clean
-  rm -rf "$mark" "$mark.log" ${throwaway_keys:+"$throwaway_keys"}
+  remove_entry "$mark" "$mark.log" ${throwaway_keys:+"$throwaway_keys"}
   exit "$code"
 }
 throwaway_clean() { :; }
 
 throwaway_begin() {
   umask 077
-  mkdir -p "$(dirname "$mark")" || exit 1
+  make_directory "$(dirname "$mark")" || exit 1
   if read -r left stamped 2>/dev/null <"$mark"; then
     if [ -n "$left" ] && [ "$(stamp "$left")" = "$stamped" ]; then
       kill -9 "$left" 2>/dev/null

@@ -10,7 +10,6 @@ const exempt: Readonly<Record<string, readonly string[]>> = {
     'etcd/restore/read-database',
     'etcd/restore/scratch',
     'host/copy/hash-blocks',
-    'kubernetes/lost',
   ],
   'They wrap every job, and the sample compares the job records.': [
     'host/ssh/job-runner',

@@ -12,13 +12,11 @@ const dispensable: readonly { readonly path: RegExp; readonly after?: RegExp }[]
   { path: /^\/var\/lib\/quorate\/transfers(\/|$)/ },
   // The process that waits for a job copies its output to a scratch file, which is removed with the job.
   { path: /^\/var\/lib\/quorate\/jobs\/[^/]+\/\.view\.\d+$/ },
-  // A temporary etcd ends with its host, and its removed log may return.
-  { path: /^\/var\/lib\/quorate\/throwaway($|\/[^/]+\.log$)/ },
   // daemontools rewrites its status when it starts, and etcd its preallocated WAL file.
   { path: /\/supervise\/status$|\/wal\/\d\.tmp$/ },
   // A copy is marked as incomplete, and compared again, until it is finished.
   { path: /^\/var\/lib\/(etcd\/|\.?etcd)\.quorate-/, after: /\(dir\.copy, (?!finish|flush)/ },
-  { path: /^\/var\/lib\/quorate\/restore\//, after: /\(snapshot\.distribute, open\)/ },
+  { path: /^\/var\/lib\/quorate\/restore\//, after: /\(snapshot\.distribute, (open|authorize)\)/ },
 ]
 
 /** etcd flushes what it needs of its own files. */

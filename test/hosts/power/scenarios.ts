@@ -184,6 +184,7 @@ export const scenarios: readonly Scenario[] = [
       'etcd/managers/static-pod/functions',
       'etcd/managers/static-pod/start',
       'etcd/upgrade/image-copy',
+      'kubernetes/lost',
       'kubernetes/start',
       'kubernetes/stop',
     ],
