@@ -22,7 +22,9 @@ export interface Cut {
 }
 
 /** The most questions that one power cut may cause. */
-const MAX_DECISIONS = 5
+const MAX_DECISIONS = 6
+/** The retries of one step before a rollback. None helps if a reboot started a member that was not yet fenced. */
+const MAX_RETRIES = 2
 
 /**
  * Returns the hooks that list a run's changes, make up to `limit` of the cuts, one at a time, and decide as an operator
@@ -64,7 +66,9 @@ export function createOutages(lab: HostsLab, living: readonly string[], cuts: re
     await outage.restore()
     // An operator who is asked again gives the cluster time to elect a leader.
     await sleep(outage.decisions.length * 1000)
-    const kind = outage.cut.isLong && !rollingBack && offers.includes('rollback') ? 'rollback' : 'retry'
+    const retries = outage.decisions.filter((decision) => decision === `retry at ${failure.step}`).length
+    const givesUp = outage.cut.isLong || retries === MAX_RETRIES
+    const kind = givesUp && !rollingBack && offers.includes('rollback') ? 'rollback' : 'retry'
     if (!offers.includes(kind)) throw new Error(`The run offers only ${offers.join(', ')}.`)
     outage.decisions.push(`${kind} at ${failure.step}`)
     return kind
