@@ -181,7 +181,11 @@ function walk(seen: Inspection, change: MembershipRequest['change'], todo: reado
     const before = standing.voters
     const leaving = dead.includes(turn) ? undefined : view
     const goesFirst = change === 'replace' && leaving?.host === host
-    if (change === 'move') lowest = Math.min(lowest, standing.margin - 1)
+    // A moved member returns, so its step describes the cluster while it is down.
+    const meanwhile =
+      change === 'move' &&
+      standingOf(seats.map((seat) => (seat.id === view?.id ? { ...seat, alive: false } : seat)))
+    if (meanwhile) lowest = Math.min(lowest, meanwhile.margin)
     else {
       if (leaving && goesFirst) without(leaving)
       if (change !== 'shrink') withNew(name)
@@ -196,7 +200,7 @@ function walk(seen: Inspection, change: MembershipRequest['change'], todo: reado
       failed: view !== undefined && !view.healthy,
       isLeader: view?.isLeader ?? false,
       margin: standing.margin,
-      text: `${what}: ${before === standing.voters ? '' : `${before} to `}${left(standing)}.`,
+      text: `${what}: ${before === standing.voters ? '' : `${before} to `}${left(meanwhile || standing)}.`,
     }
   })
   return { steps, standing, lowest }
