@@ -1,3 +1,4 @@
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { defined } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
 import type { Call, StepReport, Trouble, Try, TryStatus } from './model.ts'
@@ -68,7 +69,7 @@ export function attemptsCollector(limits: Limits) {
       return
     }
     const one = tryOf(event)
-    one.status = endings[event.name]
+    one.status = asksForApproval(event) ? 'asked' : endings[event.name]
     one.endedMs = momentOf(event)
     one.ms = event.data.ms
     if (event.host !== undefined) one.host = event.host
@@ -126,6 +127,10 @@ const besideTheSteps = '(beside the steps)'
 
 export const succeeded = (status: TryStatus): boolean => status === 'done' || status === 'found'
 
+/** The executor refuses a step that lacks an approval, which makes the run ask for one. That is not a failure. */
+export const asksForApproval = (event: AuditEvent): boolean =>
+  event.name === 'action.refused' && event.data.code === ('approval-missing' satisfies RefusalCode)
+
 export const isTrouble = (status: string): status is Trouble['status'] =>
   status === 'failed' || status === 'unknown' || status === 'refused' || status === 'unfinished'
 
@@ -133,7 +138,8 @@ export const isTrouble = (status: string): status is Trouble['status'] =>
 export const stepMs = ({ tries }: StepReport): number => tries.reduce((sum, { ms = 0 }) => sum + ms, 0)
 
 const wentWell = ({ status, calls }: Try): boolean =>
-  succeeded(status) && calls.every((call) => call.status === 'done' || call.status === 'failed')
+  (succeeded(status) || status === 'asked') &&
+  calls.every((call) => call.status === 'done' || call.status === 'failed')
 
 const isAction = (event: AuditEvent): event is ActionEvent & AuditEvent => event.name.startsWith('action.')
 const isCall = (event: AuditEvent): event is CallEvent & AuditEvent =>

@@ -8,6 +8,7 @@ import type { AuditEvent, EventData, Output } from '../record/event.ts'
 import { counted, lasted } from './times.ts'
 import { outcomeLabel } from './words.ts'
 import { afterColon, oneLine } from '../../dsl/util/text.ts'
+import { asksForApproval } from './attempts.ts'
 
 /**
  * Describes an event in one line, without its time and run: `restart etcd-2: systemctl restart etcd: exit code 1 (412 ms)`.
@@ -65,6 +66,7 @@ function sentence(event: AuditEvent): string {
     case 'action.unknown':
       return `${action}: outcome unknown (${effort(event.data)})${after(event.data.message)}`
     case 'action.refused':
+      if (asksForApproval(event)) return `${action}: needs approval first`
       return `${action}: refused${event.data.guard === undefined ? '' : ` by ${event.data.guard}`}${after(event.data.message)}`
     case 'action.cancelled':
       return `${action}: cancelled (${effort(event.data)})${after(event.data.message)}`

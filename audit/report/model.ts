@@ -89,6 +89,8 @@ export type TryStatus =
   | 'failed'
   | 'unknown'
   | 'refused'
+  /** The step did not start, because the run had to ask for approval first. */
+  | 'asked'
   | 'cancelled'
   /** No outcome was recorded. */
   | 'unfinished'

@@ -30,6 +30,7 @@ export const statuses: Readonly<Record<TryStatus, Label>> = {
   failed: { sign: '✗', word: 'failed', tone: 'bad' },
   unknown: { sign: '?', word: 'outcome unknown', tone: 'bad' },
   refused: { sign: '⊘', word: 'refused', tone: 'warn' },
+  asked: { sign: '·', word: 'asked for approval', tone: '' },
   cancelled: { sign: '–', word: 'cancelled', tone: 'warn' },
   unfinished: { sign: '…', word: 'no end recorded', tone: 'bad' },
   repeated: { sign: '↻', word: 'retried after its worker died', tone: 'warn' },
