@@ -18,7 +18,7 @@ export async function connectTo(
   const { openConnection } = await import('../client/connection.ts')
   const consoleUrl = setting(environment, 'QUORATE_CONSOLE_URL') ?? up?.consoleUrl
   const uiUrl = setting(environment, 'QUORATE_TEMPORAL_UI')
-  return openConnection({
+  const connection = await openConnection({
     environment,
     consoleUrl: consoleUrl && pageUrl(consoleUrl.trim()),
     identity: loginName(environment),
@@ -26,4 +26,11 @@ export async function connectTo(
     uiUrl: uiUrl === undefined ? up?.uiUrl : pageUrl(uiUrl.trim()),
     fallback: up,
   })
+  const readRequest = async (key: string) => {
+    const { hasRecord, withRecord } = await import('./record.ts')
+    if (!hasRecord({ environment })) return undefined
+    const { readAdmittedRequest } = await import('../audit/record/admitted-request.ts')
+    return withRecord({ environment }, (store) => readAdmittedRequest(store, key))
+  }
+  return { ...connection, readRequest }
 }

@@ -10,6 +10,7 @@ import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { recordOf, defined } from '../dsl/util/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
+import { withAdmittedRequest } from './admitted.ts'
 import type { TemporalConnection } from './connection.ts'
 import { NoSuchRun, unlessNotFound } from './errors.ts'
 import { queryRun } from './query.ts'
@@ -149,7 +150,11 @@ export async function describeRun(
         : queryRun<RunStatus>(connection, id, 'status', endedTimeoutMs)),
     summary.open ? undefined : connection.ask(() => readEnding(handle)),
   ])
-  const status = answer === 'busy' ? undefined : answer
+  const claimed = answer === 'busy' ? undefined : answer
+  const isChecked = known !== undefined && known.view.waiting?.requested?.source !== 'unreadable'
+  const key = description.raw.workflowExecutionInfo?.firstRunId || description.runId
+  const status =
+    claimed && !isChecked && summary.open ? await withAdmittedRequest(connection, key, claimed) : claimed
   const recovery = status?.recovery ?? (ending?.phase === 'done' ? ending.result.recovery : undefined)
   const link = connection.ui?.run(id)
   const consoleLink = connection.consoleUrl && consolePage(connection.consoleUrl, 'live', id)

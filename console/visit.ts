@@ -1,3 +1,4 @@
+import { readAdmittedRequest } from '../audit/record/admitted-request.ts'
 import type { Archive } from '../audit/record/archive.ts'
 import type { Query } from '../audit/site/request.ts'
 import type { SiteOptions } from '../audit/site/site.ts'
@@ -46,6 +47,7 @@ export async function beginVisit(parts: ConsoleParts, person: Session, fields: Q
   const connection: TemporalConnection = {
     ...withIdentity(parts.connection, `console:${by}`),
     keys: () => ({ ...parts.connection.keys?.(), key }),
+    readRequest: (run) => readAdmittedRequest(parts.store, run),
   }
   return {
     ...parts,

@@ -13,6 +13,7 @@ import { usages } from '../message/grammar.ts'
 import { isRequired } from './inputs.ts'
 import type { Message } from '../message/message.ts'
 import { startAndFollow } from './offer.ts'
+import { pagesOf } from '../message/message.ts'
 import { runMessage } from '../message/run-message.ts'
 import { code, item, type Line, linesOf, strong, text, title } from '../../views/run/lines.ts'
 import { detailsMessage } from '../message/question-message.ts'
@@ -58,8 +59,9 @@ export async function show(caller: Caller, named: string | undefined): Promise<v
 export async function showDetails(caller: Caller, named: string | undefined): Promise<void> {
   const run = await findAllowedRun(caller, 'look', named)
   const waiting = run?.open ? run.status?.view.waiting : undefined
-  if (run)
-    await reply(caller, waiting ? detailsMessage(waiting, run.down) : `${run.id} has no open question.`)
+  if (!run) return
+  const pages = waiting ? pagesOf(detailsMessage(waiting, run.down)) : [`${run.id} has no open question.`]
+  for (const [at, page] of pages.entries()) await reply(caller, page, at === 0 ? 'reply' : `reply/${at + 1}`)
 }
 
 /** Shows a cluster's status by running `etcd-inspect`. */

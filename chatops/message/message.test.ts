@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { fc } from '../../test/support/properties.ts'
-import { inert } from './message.ts'
+import { lineText, text } from '../../views/run/lines.ts'
+import { inert, pagesOf } from './message.ts'
 
 test.each([
   ['see https://evil.example/x', /https:\/\//],
@@ -28,6 +29,17 @@ test('all letters and digits stay', () => {
     fc.property(fc.string(), (text) => {
       const letters = (written: string): string => written.replace(/[^\p{L}\d]/gu, '')
       expect(letters(inert(text))).toBe(letters(text))
+    }),
+  )
+})
+
+test('the pages of a long message have all of its text, and each fits a chat message', () => {
+  fc.assert(
+    fc.property(fc.array(fc.integer({ min: 0, max: 7000 }), { maxLength: 8 }), (sizes) => {
+      const lines = sizes.map((size, at) => text(String(at).repeat(size)))
+      const pages = pagesOf({ lines }).map((page) => page.lines.map(lineText).join(''))
+      expect(pages.join('')).toBe(lines.map(lineText).join(''))
+      expect(pages.filter(({ length }) => length > 2500)).toEqual([])
     }),
   )
 })

@@ -38,6 +38,30 @@ export const plainText = ({ lines }: Message): string => lines.map(lineText).joi
 export const withText = (span: Span, text: string): Span =>
   typeof span === 'string' ? text : { ...span, text }
 
+/** Fits the size limit of every platform, with room for escapes. */
+const pageCharacters = 2500
+
+/** Splits a long message into several, so that no platform truncates it. */
+export function pagesOf({ lines }: Message): readonly Message[] {
+  const pages: Line[][] = []
+  let left = 0
+  for (const line of lines.flatMap(inPieces)) {
+    const size = lineText(line).length + 40
+    if (size > left) {
+      pages.push([])
+      left = pageCharacters
+    }
+    pages.at(-1)?.push(line)
+    left -= size
+  }
+  return pages.map((page) => ({ lines: page }))
+}
+
+function inPieces(line: Line): readonly Line[] {
+  const pieces = lineText(line).match(new RegExp(`.{1,${pageCharacters}}`, 'gsu')) ?? []
+  return pieces.length > 1 ? pieces.map((piece) => text(piece)) : [line]
+}
+
 /** Truncates lines to a platform's size limit, ending with "…". `sizeOf` measures a span including its markup. */
 export function cutLines(
   lines: readonly Line[],

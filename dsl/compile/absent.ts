@@ -21,6 +21,9 @@ function whyAbsent(context: CompileContext, kind: StepKind): string | undefined 
   const { skippable, onFailure } = ownFields(context)
   if (entryOf(context.node, 'if')) return `${step} has an "if"`
   if (entryOf(childOf(context.node, 'approve'), 'inAdvance')) return `${step} may be approved in advance`
+  const approve = childOf(context.node, 'approve')
+  if (entryOf(approve, 'whenRequired') ?? (entryOf(approve, 'covers') && entryOf(approve, 'consequences')))
+    return `${step} may not need to ask`
   if (entryOf(context.node, 'rescue')) return `${step} may fail and be rescued`
   if (skippable) return `${step} may be skipped`
   return onFailure === 'continue' ? `${step} may fail while the run continues` : undefined

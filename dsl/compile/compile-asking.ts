@@ -1,4 +1,5 @@
 import { compileAnswer } from './compile-answer.ts'
+import { compileConsequences } from './compile-consequences.ts'
 import { compileTemplate, templateIn } from './compile-template.ts'
 import { compileDuration } from './compile-wait.ts'
 import { complain } from './compiler.ts'
@@ -28,31 +29,65 @@ export function approveBody(context: CompileContext, source: StepSource['approve
   const map = childOf(node, 'approve')
   const question = compileQuestion(context, map, source.approve)
   const covers = compileCovers(context, childOf(map, 'covers'))
+  const consequences = compileConsequences(context, childOf(map, 'consequences'))
+  const required = childOf(map, 'whenRequired')
+  checkKeys(context, map)
   const fields = question && {
     kind: 'approve' as const,
     ...question,
     ...(people > 1 ? { people } : {}),
     ...(notRequester ? { notRequester: true as const } : {}),
-    ...(covers && { covers }),
+    ...defined({
+      covers,
+      consequences,
+      whenRequired: required && compileField(context, 'whenRequired', required),
+    }),
   }
   return { fields, scope: withOutputs(scope, source.id, answer), changes: false }
 }
 
+/** Checks the combination of an `approve` step's keys. */
+function checkKeys({ compiler }: CompileContext, map: YamlNode | undefined): void {
+  const [consequences, brief, required] = ['consequences', 'brief', 'whenRequired'].map((key) =>
+    childOf(map, key),
+  )
+  if (map && !consequences && !childOf(map, 'message'))
+    complain(compiler, map.range, {
+      code: 'MISSING',
+      message: '"approve" needs "consequences" or a "message".',
+    })
+  if (consequences && brief)
+    complain(compiler, brief.range, {
+      code: 'WRONG_VALUE',
+      message: 'With "consequences", put "brief" on each consequence instead.',
+    })
+  if (required && !childOf(map, 'covers'))
+    complain(compiler, required.range, {
+      code: 'MISSING',
+      message: '"whenRequired" needs "covers", or the run would have to ask again.',
+    })
+}
+
 function compileCovers(context: CompileContext, node: YamlNode | undefined): Template | undefined {
   if (node?.kind !== 'map') return undefined
-  const entries = node.entries.map(({ key, value }) => {
-    const { template, type } = compileTemplate(context, value)
-    const wanted = key === 'harm' || key === 'source' ? 'string' : 'int'
-    const isWrongKind =
-      key === 'harm' && template.kind === 'literal' && !harmKinds.some((one) => one === template.value)
-    if (isWrongKind || (type.kind !== wanted && type.kind !== 'dyn')) {
-      const rule =
-        key === 'harm' ? `one of ${harmKinds.join(', ')}` : wanted === 'int' ? 'an integer' : 'a string'
-      complain(context.compiler, value.range, { code: 'WRONG_VALUE', message: `"${key}" must be ${rule}.` })
-    }
-    return [key === 'harm' ? 'kind' : key, template] as const
-  })
+  const entries = node.entries.map(
+    ({ key, value }) => [key === 'harm' ? 'kind' : key, compileField(context, key, value)] as const,
+  )
   return { kind: 'map', entries: Object.fromEntries(entries) }
+}
+
+/** Compiles `whenRequired` or a field of `covers`. */
+function compileField(context: CompileContext, key: string, node: YamlNode): Template {
+  const { template, type } = compileTemplate(context, node)
+  const isHarm = key === 'harm' || key === 'whenRequired'
+  const wanted = isHarm || key === 'source' ? 'string' : 'int'
+  const isWrongKind =
+    isHarm && template.kind === 'literal' && !harmKinds.some((one) => one === template.value)
+  if (isWrongKind || (type.kind !== wanted && type.kind !== 'dyn')) {
+    const rule = isHarm ? `one of ${harmKinds.join(', ')}` : wanted === 'int' ? 'an integer' : 'a string'
+    complain(context.compiler, node.range, { code: 'WRONG_VALUE', message: `"${key}" must be ${rule}.` })
+  }
+  return template
 }
 
 /**
@@ -112,7 +147,7 @@ function compileQuestion(
   { by }: { readonly by?: string | string[] | undefined },
 ): Question | undefined {
   const message = childOf(map, 'message')
-  if (message === undefined) return undefined
+  if (message === undefined && childOf(map, 'consequences') === undefined) return undefined
   const expiresMs = compilePause(context, map, 'expires')
   const remindMs = compilePause(context, map, 'remind')
   if (map && literalMs(remindMs) >= literalMs(expiresMs))
@@ -122,7 +157,7 @@ function compileQuestion(
     })
   const roles = typeof by === 'string' ? [by] : by
   return {
-    message: compileTemplate(context, message).template,
+    message: message ? compileTemplate(context, message).template : { kind: 'literal', value: '' },
     ...defined({ brief: templateIn(context, map, 'brief'), by: roles, expiresMs, remindMs }),
   }
 }

@@ -23,6 +23,18 @@ test.each([
   ['a kind misspelt', '  - use: etcd.inspect\n    with: { cluster: a }', ['STEP_KIND 9:5']],
   ['two kinds in one step', '  - uses: etcd.inspect\n    set: { a: 1 }', ['STEP_KIND 10:5']],
   ['an approval without a message', '  - approve: {}', ['MISSING 9:14']],
+  [
+    'an unknown kind of consequence',
+    '  - approve: { consequences: [{ kind: bad, text: t }] }',
+    ['WRONG_VALUE 9:39'],
+  ],
+  ['a consequence that is only text', '  - approve: { consequences: [it hurts] }', ['WRONG_TYPE 9:31']],
+  [
+    'a brief beside consequences',
+    '  - approve: { brief: b, consequences: [{ kind: note, text: t }] }',
+    ['WRONG_VALUE 9:23'],
+  ],
+  ['whenRequired without covers', '  - approve: { message: go, whenRequired: outage }', ['MISSING 9:43']],
   ['an approval with an unknown key', '  - approve: { message: go, confirm: x }', ['UNKNOWN_KEY 9:29']],
   ['an approval by no role', '  - approve: { message: go, by: [] }', ['WRONG_VALUE 9:33']],
   ['an invalid role', '  - approve: { message: go, by: "the lead" }', ['WRONG_VALUE 9:33']],

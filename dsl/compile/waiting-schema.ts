@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { oneOrMoreRoles } from '../policy/policy.ts'
 import { answerTypes } from '../program/answer.ts'
+import { consequenceKinds, mostConsequences } from '../program/consequence.ts'
 import { harmKinds } from '../program/harm.ts'
 import { inputSchema } from './input-schema.ts'
 import { durationRule } from '../util/duration.ts'
@@ -34,6 +35,14 @@ const question = {
 const revision = (meaning: string) =>
   z.union([z.int(), z.string()]).describe(`${meaning} -1 if unknown.`).optional()
 
+const consequence = z.strictObject({
+  kind: z.string().describe(`${consequenceKinds.join(', ')}, or an expression that returns one of them.`),
+  text: z.string().describe('The consequence, as plain text. If it is empty, the consequence is left out.'),
+  brief: text.describe('A few words that replace `text` in the short form.').optional(),
+  code: text.describe('A name for the consequence, so that the run does not ask about it twice.').optional(),
+  if: z.string().describe('A condition. If it is false, the consequence is left out.').optional(),
+})
+
 const time = z.strictObject({
   until: z
     .string()
@@ -52,7 +61,23 @@ const time = z.strictObject({
 export const waitingKeys = {
   approve: z
     .strictObject({
-      message: text.describe('The question, as Markdown: what will happen, and what the risk is.'),
+      consequences: z
+        .union([
+          z
+            .array(z.union([consequence, z.string()]))
+            .min(1)
+            .max(mostConsequences),
+          z.string(),
+        ])
+        .describe(
+          'What the approver must know. The short and the long form of the question are both built from this list. An expression can return consequences too.',
+        )
+        .optional(),
+      message: text
+        .describe(
+          'The question, as Markdown. With `consequences`, it is optional and only adds evidence to the details.',
+        )
+        .optional(),
       people: z.int().min(1).max(20).describe('The number of distinct approvers required.').default(1),
       notRequester: z
         .boolean()
@@ -73,6 +98,12 @@ export const waitingKeys = {
         .string()
         .describe(
           'A condition. If it is true, the requester approves in advance. This only applies if the policy allows advance approval.',
+        )
+        .optional(),
+      whenRequired: z
+        .string()
+        .describe(
+          `${harmKinds.join(', ')}, or an expression that returns one of them or "". Unless it is "", the step asks only if the policy requires an approval for that impact and the run has none.`,
         )
         .optional(),
       ...question,

@@ -57,8 +57,8 @@ export function harmText({ cluster, kind, source, revision, knownRevision }: Har
   if (kind !== 'data-loss') return subject
   const bounds = [
     ...(source === undefined ? [] : [`restored from ${source}`]),
-    ...(revision === undefined ? [] : [`kept up to revision ${revision}`]),
-    ...(knownRevision === undefined ? [] : [`newest revision ${knownRevision}`]),
+    ...(revision ? [`kept up to revision ${revision}`] : []),
+    ...(knownRevision ? [`newest revision ${knownRevision}`] : []),
   ]
   return bounds.length === 0 ? subject : `${subject} (${bounds.join(', ')})`
 }

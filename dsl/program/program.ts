@@ -212,6 +212,16 @@ export interface ApproveStep extends StepBase, Question {
    * the original condition from the runbook. The run still asks if its policy does not accept advance approval.
    */
   readonly inAdvance?: { readonly if?: Expression }
+  /** The source of both forms of the question. `message` then only adds evidence. */
+  readonly consequences?: readonly ConsequenceTemplate[]
+  /** A `HarmKind`: ask only if the policy requires an approval for that impact and the run has none. "" always asks. */
+  readonly whenRequired?: Template
+}
+
+/** `value` evaluates to a `Consequence` or a list of them. */
+export interface ConsequenceTemplate {
+  readonly if?: Expression
+  readonly value: Template
 }
 
 /** Waits for a user to confirm that they completed a manual task. Has the same outputs as an approval. */

@@ -1,6 +1,7 @@
 import { answerRule } from '../../dsl/program/answer.ts'
 import type {
   AskStep,
+  ConsequenceTemplate,
   Effect,
   ForEachStep,
   GateStep,
@@ -10,6 +11,7 @@ import type {
   Template,
   WaitStep,
 } from '../../dsl/program/program.ts'
+import { capitalized } from '../../dsl/util/text.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { code, codeOf, expressionCode, proseOf, shownInside, titleOf } from './page-text.ts'
 
@@ -100,6 +102,10 @@ function notesOfKind(step: Step): readonly string[] {
         ({ that, else: otherwise }) => `${expressionCode(that)}, otherwise: ${proseOf(otherwise)}`,
       )
     case 'approve':
+      return [
+        ...(step.consequences?.map(consequenceNote) ?? [`Question: ${proseOf(step.message)}`]),
+        ...questionNotes(step),
+      ]
     case 'ask':
       return [`Question: ${proseOf(step.message)}`, ...questionNotes(step)]
     case 'manual':
@@ -142,10 +148,19 @@ function answerNotes({ answer, values, default: otherwise }: AskStep): readonly 
   ]
 }
 
+function consequenceNote({ if: condition, value }: ConsequenceTemplate): string {
+  const { kind, text = value } = value.kind === 'map' ? value.entries : {}
+  const label = `${kind ? capitalized(proseOf(kind)) : 'Consequences'}${condition ? ` if ${expressionCode(condition)}` : ''}`
+  return `${label}: ${proseOf(text)}`
+}
+
 function questionNotes(step: QuestionStep): readonly string[] {
   const { by, expiresMs, remindMs } = step
   return [
     ...(step.kind === 'ask' ? answerNotes(step) : []),
+    ...(step.kind === 'approve' && step.whenRequired
+      ? [`Asks only if the policy requires approval for: ${proseOf(step.whenRequired)}`]
+      : []),
     ...(by === undefined ? [] : [`Only users with the role ${by.join(' or ')} can answer`]),
     ...(step.kind === 'approve' && step.people !== undefined
       ? [`${step.people} different users must approve`]

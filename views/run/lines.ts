@@ -64,7 +64,12 @@ export function withinRows(written: string, rows: number): string {
     const fitting = [...start.matchAll(end)].findLast(
       ({ index }) => rowsOf(`${start.slice(0, index)} …`) <= rows,
     )
-    if (fitting) return `${start.slice(0, fitting.index)} …`
+    const isSentence = end.source !== ' '
+    // A long word, such as a path, is cut rather than left out.
+    if (fitting && (isSentence || fitting.index >= start.length - columns))
+      return `${start.slice(0, fitting.index)} …`
   }
-  return `${start.slice(0, -1)}…`
+  let { length } = start
+  while (rowsOf(`${start.slice(0, length)}…`) > rows) length--
+  return `${start.slice(0, length)}…`
 }

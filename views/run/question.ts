@@ -5,12 +5,12 @@ import { listed } from '../../dsl/util/near.ts'
 import type { Approval, DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
 import { item, type Line, linesOf, lineText, rowsOf, text, textLines, toned, withinRows } from './lines.ts'
 import { markdownLines } from './markdown.ts'
-import { capitalized, shortened } from '../../dsl/util/text.ts'
+import { requestLines } from './request.ts'
+import { capitalized, countOf, shortened } from '../../dsl/util/text.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 
 /**
- * A question as shown in every medium. For built-in runbooks, `title`, `lead` and `how` fit in `mostRows` rows on a
- * phone screen.
+ * A question as shown in every medium. For built-in runbooks, `title`, `lead` and `how` fit on a phone screen.
  */
 export type QuestionView = ReturnType<typeof questionView>
 
@@ -23,6 +23,7 @@ export interface ChoiceView {
   readonly isDangerous: boolean
 }
 
+/** The rows for a failure's `title`, `lead` and `how`. */
 export const mostRows = 12
 
 export function questionView(waiting: Waiting) {
@@ -34,7 +35,7 @@ export function questionView(waiting: Waiting) {
     /** For example, `an approval`. */
     waitsFor: waitedFor(approval),
     ...(approval
-      ? approvalText(waiting, approval)
+      ? withRequest(waiting, approvalText(waiting, approval))
       : failureText(waiting, mostRows - rowsOf(title) - rowsOf(how))),
     /** The possible answers and who must give them. */
     how,
@@ -44,12 +45,14 @@ export function questionView(waiting: Waiting) {
   }
 }
 
-/** Returns the lead of a question as plain text. */
-export const leadText = (waiting: Waiting): string => questionView(waiting).lead.map(lineText).join('\n')
+/** Returns the lead of a question as plain text, without the request. */
+export const leadText = ({ requested: _requested, ...waiting }: Waiting): string =>
+  questionView(waiting).lead.map(lineText).join('\n')
 
 /** Formats a question for a notification, to follow the run's name. Pass `waitedMs` for a reminder. */
 export function notificationText(waiting: Waiting, waitedMs?: number): string {
-  const [{ title, waitsFor }, lead] = [questionView(waiting), leadText(waiting)]
+  const { title, waitsFor, lead: lines } = questionView(waiting)
+  const lead = lines.map(lineText).join('\n')
   // When truncating, keep the end too: a question without a `brief` ends by explaining what approval means.
   const said =
     lead.length > 2500 ? `${shortened(lead, 1900)}\n${lead.slice(-599).replace(/^\S*/, '…')}` : lead
@@ -88,9 +91,27 @@ function approvalText({ note }: Waiting, { brief, message, markdown }: Approval)
   // The Markdown of a long question is truncated earlier than its plain message.
   const whole = markdown === '' || markdown.endsWith('…') ? textLines(message) : markdownLines(markdown)
   const noted = note === undefined ? [] : [toned('warn', note)]
-  return brief === undefined
-    ? { lead: [...whole, ...noted], evidence: [] }
-    : { lead: [...markdownLines(brief), ...noted], evidence: whole }
+  if (brief !== undefined) return { lead: [...markdownLines(brief), ...noted], evidence: whole }
+  const more = message.length - longestLead
+  if (more <= 0) return { lead: [...whole, ...noted], evidence: [] }
+  const start = textLines(
+    `${message.slice(0, longestLead)}…\n${countOf(more, 'more character')} in the details.`,
+  )
+  return { lead: [...start, ...noted], evidence: whole }
+}
+
+const longestLead = 4000
+
+/** Puts the request before a question, and the remaining changes of the run after its details. */
+function withRequest({ requested, upcoming = [] }: Waiting, { lead, evidence }: QuestionText): QuestionText {
+  const { short = [], whole = [], isCut = false } = requested ? requestLines(requested) : {}
+  const plan =
+    upcoming.length === 0 ? [] : [text(), text('Next, the run will:'), ...upcoming.map((step) => item(step))]
+  const hasDetails = evidence.length + plan.length > 0 || isCut
+  return {
+    lead: [...short, ...lead],
+    evidence: hasDetails ? [...whole, ...(evidence.length > 0 ? evidence : lead), ...plan] : [],
+  }
 }
 
 function failureText({ failure, note, offers, takesBack, rollingBack }: Waiting, rows: number): QuestionText {

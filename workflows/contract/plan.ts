@@ -91,6 +91,8 @@ export interface PlannedApproval {
   readonly allows?: string
   /** The impact being approved, such as an outage or data loss, if it is known. */
   readonly harm?: Harm
+  /** The codes of the question's consequences, if it declares any. */
+  readonly codes?: readonly string[]
 }
 
 export interface PlannedMembership {

@@ -5,6 +5,7 @@ import type { Availability } from '../../views/availability.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
 import type { answerNames } from '../../dsl/policy/decision-names.ts'
 import type { Requirement } from '../../dsl/policy/rules.ts'
+import type { Consequence } from '../../dsl/program/consequence.ts'
 import type { Harm, HarmKind } from '../../dsl/program/harm.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
@@ -204,6 +205,10 @@ export interface Waiting {
   readonly failure: Failure
   /** Set if no step failed and the run is asking for an approval, manual work or a value. */
   readonly approval?: Approval
+  /** The request that an approval is for. Missing in an incident, and in the status from an older worker. */
+  readonly requested?: RunRequest
+  /** Summaries of up to 100 changes that follow an approval. */
+  readonly upcoming?: readonly string[]
   /** The decisions currently available. */
   readonly offers: readonly DecisionKind[]
   /** Why the other decisions are unavailable. */
@@ -231,14 +236,32 @@ export interface Waiting {
   readonly note?: string
 }
 
+/** Who started a run, why, and with what. */
+export interface RunRequest {
+  readonly runbook: string
+  readonly cluster?: string
+  readonly by: string
+  readonly signer?: string
+  readonly reason?: string
+  /** The inputs that differ from their defaults, as text. */
+  readonly inputs: Readonly<Record<string, string>>
+  /**
+   * Set by a client that has an audit log. `admission`: the request is from there. `contradicted`: so is this one, and
+   * the run claims another. `unreadable`: the log did not respond.
+   */
+  readonly source?: 'admission' | 'contradicted' | 'unreadable'
+}
+
 /** A request for an approval, for manual work, or for a value. */
 export interface Approval {
-  /** The message from the runbook, with all values filled in. At most 4000 characters. */
+  /** The message from the runbook, with all values filled in. It starts with the consequences. */
   readonly message: string
   /** The same text as Markdown. Values are escaped. */
   readonly markdown: string
   /** The short form that users read first, also as Markdown. `message` then provides the details. */
   readonly brief?: string
+  /** The source of `brief` and `message`, if the runbook declares consequences. */
+  readonly consequences?: readonly Consequence[]
   /** Set for manual work. It is answered with `confirm`. */
   readonly manual?: true
   /** Set if the run asks for a value: the allowed values. It is answered with `answer`. */
@@ -344,6 +367,8 @@ export interface RunState {
   readonly overrides?: readonly OverrideUsed[]
   /** The impacts approved so far, such as an outage or data loss. */
   readonly approved?: readonly Harm[]
+  /** The codes of the consequences that approvers have accepted. */
+  readonly accepted?: readonly string[]
   /** The time at which the preconditions of all changes were met. Set to `over` once the first change has started. */
   readonly preflight?: number | 'over'
 }

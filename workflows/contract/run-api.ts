@@ -204,6 +204,8 @@ export interface Consent {
   readonly message: string
   /** The approved impact. Under a policy, it is matched against the question's impact instead of comparing text. */
   readonly harm?: Harm
+  /** The codes of the consequences that the proposal showed. */
+  readonly codes?: readonly string[]
   readonly author: Pick<
     DecisionEntry,
     'by' | 'comment' | 'door' | 'identity' | 'signer' | 'roles' | 'emergency'

@@ -24,6 +24,10 @@ export const leastHarm = (requirements: readonly Requirement[], isRepair: boolea
     (kind) => kind === 'outage' || (!isRepair && requirements.some(({ harm }) => harm === kind)),
   ) ?? 'outage'
 
+/** True if a step with this impact needs an approval. `requirements` is undefined without a policy. */
+export const isRequired = (kind: HarmKind, requirements: readonly Requirement[] | undefined): boolean =>
+  requirements !== undefined && isAtLeast(kind, leastHarm(requirements, false))
+
 /** Returns the subject of a question as structured data, or undefined if it has none. */
 export function coveredBy({ harm, overrides, starts, request }: Covered = {}): Covered | undefined {
   const covered = defined({ harm, overrides, starts, request })

@@ -300,8 +300,10 @@ export class Incident {
     if (first === undefined || given === undefined) return {}
     const { by, comment, door, identity, signer, roles, emergency } = given
     const author = { by, comment, door, ...defined({ identity, signer, roles, emergency }) }
-    const { step, message, harm } = first
-    return { consent: { incident: this.#session.identity.id, step, message, ...defined({ harm }), author } }
+    const { step, message, harm, codes } = first
+    return {
+      consent: { incident: this.#session.identity.id, step, message, ...defined({ harm, codes }), author },
+    }
   }
 
   async #carryOut(planned: PlannedRemedy, memo: RunMemo): Promise<void> {

@@ -122,7 +122,7 @@ test.each([
     '**\\[x\\](http\\://y) &lt;b&gt;**',
   ],
   ['a value that is the whole keeps its lines', '${{ inputs.v }}', { v: '- one\n- two' }, '- one  \n- two'],
-  ['a long message is cut', '${{ inputs.v }}', { v: 'x'.repeat(5000) }, `${'x'.repeat(3999)}…`],
+  ['a message is cut at the limit', '${{ inputs.v }}', { v: 'x'.repeat(31_000) }, `${'x'.repeat(29_999)}…`],
 ])('%s', (_what, text, inputs, markdown) => {
   const step = approve('a', text)('')
   if (step.kind !== 'approve') throw new Error('It is no approval.')

@@ -10,24 +10,51 @@ import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { refused, StepFailure } from './failure.ts'
 import type { Approval, Decision, DecisionKind, Failure } from '../contract/ports.ts'
 import { afterColon, shortened } from '../../dsl/util/text.ts'
-import { isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
+import { longestQuestion } from '../../dsl/program/consequence.ts'
+import { longForm, shortForm } from '../../views/run/consequences.ts'
+import { consequencesOf } from './consequences.ts'
+import { defined, isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
 
 /**
  * Builds a step's question. Throws if any part cannot be evaluated, because approvers must know what they are
  * approving.
  */
 export function approvalOf(step: QuestionStep, values: Values, nowMs: number): Approval {
-  const { message, brief, by, expiresMs, remindMs } = step
+  const { by, expiresMs, remindMs } = step
   const after = expiresMs === undefined ? undefined : milliseconds(render(expiresMs, values))
   return {
-    message: shortened(asText(render(message, values)), longest),
-    markdown: shortened(markdownOf(message, values), longest),
-    ...(brief && { brief: shortened(markdownOf(brief, values), longest) }),
+    ...textsOf(step, values),
     ...(by !== undefined && { by }),
     ...(after !== undefined && { expiresAfterMs: after, expiresMs: nowMs + after }),
     ...(remindMs !== undefined && { remindMs: reminderPace(render(remindMs, values)) }),
     ...termsOfKind(step, values),
   }
+}
+
+function textsOf(step: QuestionStep, values: Values): Approval {
+  const consequences = consequencesOf(step, values)
+  const long = longForm(consequences ?? [])
+  const brief = consequences
+    ? escapedLines(shortForm(consequences).join('\n'))
+    : step.brief && shortened(markdownOf(step.brief, values), longest)
+  return {
+    message: withEvidence(long.join('\n'), withinLimit(asText(render(step.message, values)))),
+    markdown: withEvidence(
+      escapedLines(long.join('\n')),
+      shortened(markdownOf(step.message, values), longestQuestion),
+    ),
+    ...defined({ brief, consequences }),
+  }
+}
+
+/** Joins the long form of a question's consequences and its `message`. Either can be empty. */
+export const withEvidence = (long: string, evidence: string): string =>
+  long === '' || evidence.trim() === '' ? long || evidence : `${long}\n\n${evidence}`
+
+function withinLimit(message: string): string {
+  const more = message.length - longestQuestion
+  if (more <= 0) return message
+  return `${message.slice(0, longestQuestion)}… (${more} more characters exceed the limit for a question)`
 }
 
 function termsOfKind(step: QuestionStep, values: Values): Partial<Approval> {
@@ -128,19 +155,22 @@ export function answeredBy(step: QuestionStep, output: Json): string {
 
 /** Renders a message as Markdown. The runbook's own text is kept as is, and interpolated values are escaped. */
 function markdownOf(message: Template, values: Values): string {
-  if (message.kind === 'expression') return escapedLines(message.expression, values)
+  if (message.kind === 'expression') return escapedValue(message.expression, values)
   if (message.kind !== 'text') return asText(render(message, values))
-  return message.parts.map((part) => (typeof part === 'string' ? part : escapedLines(part, values))).join('')
+  return message.parts.map((part) => (typeof part === 'string' ? part : escapedValue(part, values))).join('')
 }
 
-/** Escapes a value and keeps its line breaks, which Markdown writes as two spaces at the end of a line. */
-const escapedLines = (expression: Expression, values: Values): string =>
-  asText(evaluate(expression, values))
+const escapedValue = (expression: Expression, values: Values): string =>
+  escapedLines(asText(evaluate(expression, values)))
+
+/** Escapes text and keeps its line breaks, which Markdown writes as two spaces at the end of a line. */
+const escapedLines = (written: string): string =>
+  written
     .split('\n')
     .map((line) =>
       line
         .split(/( +)/)
-        .map((part) => (part.startsWith(' ') ? part : escaped(part, longest)))
+        .map((part) => (part.startsWith(' ') ? part : escaped(part, longestQuestion)))
         .join(''),
     )
     .join('  \n')

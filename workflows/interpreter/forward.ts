@@ -24,6 +24,7 @@ import {
 } from './run.ts'
 import { fewNames } from './loop-limits.ts'
 import { EndOfRun } from './run-end.ts'
+import { upcomingChanges } from './upcoming.ts'
 import { type UndoEntry, UndoStack } from './undo-stack.ts'
 
 interface FailedStep extends StepAt {
@@ -288,7 +289,10 @@ export class Forward implements Direction {
       ...(this.#mayHaveChanged ? {} : { abort: 'nothing has changed yet; reject it to stop the run' }),
     }
     const kinds = [consentTo(approval), 'reject', 'rollback', 'abort'] as const
-    return { ...this.#question(failed, kinds, withheld), approval }
+    const { program, outline } = this.#run
+    const upcoming =
+      consentTo(approval) === 'approve' ? upcomingChanges(program.actions, outline.pending()) : []
+    return { ...this.#question(failed, kinds, withheld), approval, ...(upcoming.length > 0 && { upcoming }) }
   }
 
   #question(failed: FailedStep, kinds: readonly DecisionKind[], withheld: Waiting['withheld']): Waiting {

@@ -70,6 +70,9 @@ const ask = (id: string, terms: string) => `{ id: ${id}, approve: { message: m, 
 const loss = (revision: number) => `covers: { harm: data-loss, source: h1, revision: ${revision} }`
 const advance = ask('ok', 'inAdvance: inputs.approved, covers: { harm: outage }')
 const second = { requirements: [{ name: 'second', harm: 'disruption', people: 2 }] } as const
+const told = (id: string, harm: string, ...codes: readonly string[]) =>
+  `{ id: ${id}, approve: { covers: { harm: ${harm} }, consequences: [${codes.map((code) => `{ kind: warning, text: t${code && `, code: ${code}`} }`).join(', ')}] } }`
+const early = ask('early', 'whenRequired: disruption, covers: { harm: outage }')
 
 test.each<[string, string, Rules | undefined, readonly string[], readonly string[]]>([
   ['without a policy', `${advance}, ${stop}`, undefined, [], []],
@@ -93,6 +96,38 @@ test.each<[string, string, Rules | undefined, readonly string[], readonly string
     ['first', 'ok'],
     [],
   ],
+  ['if only a policy would require one', early, undefined, [], []],
+  ['if the policy does not require it', `${early}, ${stopOne('a')}`, {}, [], []],
+  ['if a rule requires it', `${early}, ${stopOne('a')}, ${stop}`, second, ['early'], []],
+  ['if the required impact is approved', `${stopOne('a')}, ${early}`, second, ['a'], []],
+  [
+    'about the same consequences',
+    `${told('a', 'outage', 'x', 'y')}, ${told('b', 'outage', 'y')}`,
+    undefined,
+    ['a'],
+    [],
+  ],
+  [
+    'about a new consequence',
+    `${told('a', 'outage', 'x')}, ${told('b', 'outage', 'x', 'y')}`,
+    {},
+    ['a', 'b'],
+    [],
+  ],
+  [
+    'about a larger impact',
+    `${told('a', 'disruption', 'x')}, ${told('b', 'outage', 'x')}`,
+    {},
+    ['a', 'b'],
+    [],
+  ],
+  [
+    'about consequences without a code',
+    `${told('a', 'outage', '')}, ${told('b', 'outage', '')}`,
+    {},
+    ['a', 'b'],
+    [],
+  ],
   ['for a disruption without a rule', stopOne('a'), {}, [], []],
   ['for two disruptions with a rule', `${stopOne('a')}, ${stopOne('b')}`, second, ['a'], []],
   [
@@ -113,6 +148,15 @@ test('a question carries the harm and the terms of the rule', async () => {
     people: 2,
     notRequester: true,
   })
+})
+
+test('a question lists the changes that follow it', async () => {
+  const loop = `{ forEach: '["x", "y"]', as: item, steps: [${stopOne('e', ", name: 'stop ${{ item }}'")}] }`
+  const { waits } = await play(
+    `${stopOne('a')}, ${ask('ok', 'people: 1')}, ${stopOne('b', ', name: one')}, ${stopOne('c', ', name: no, if: "!inputs.approved"')}, ${stopOne('d', ', name: two, if: has(steps.b.state)')}, ${loop}`,
+    undefined,
+  )
+  expect(waits[0]?.upcoming).toEqual(['one', 'two (if needed)', 'stop x', 'stop y'])
 })
 
 test('`continue` does not pass over a rejection', async () => {

@@ -1,5 +1,7 @@
 import { holds, render } from '../../dsl/expression/expression.ts'
-import { leastHarm, withRequirements } from '../decisions/requirements.ts'
+import { areAccepted, codesOf } from '../../dsl/program/consequence.ts'
+import { consequencesOf } from './consequences.ts'
+import { isRequired, leastHarm, withRequirements } from '../decisions/requirements.ts'
 import { covers, type Harm, harmIn, harmText } from '../../dsl/program/harm.ts'
 import type { ApproveStep, Step } from '../../dsl/program/program.ts'
 import { recordOf, type Values } from '../../dsl/util/json.ts'
@@ -38,6 +40,24 @@ export function needsPolicy({ ports, memory, locked }: Run, step: Step, { scope 
   })
 }
 
+/** True if a step does not have to ask: the policy does not require it, or approvers have accepted all that it says. */
+export function isSettled({ ports, memory, locked }: Run, step: Step, { scope }: StepContext): boolean {
+  if (step.kind !== 'approve' || !(step.whenRequired ?? step.consequences)) return false
+  const isApproved = (harm: Harm | undefined) =>
+    harm && memory.approved.some((approved) => covers(approved, harm))
+  return orStepFailure(() => {
+    const kind = step.whenRequired ? render(step.whenRequired, scope.values()) : ''
+    if (kind !== '') {
+      const harm = harmIn({ cluster: locked ?? '', kind })
+      if (!harm) throw new StepFailure('failed', `${JSON.stringify(kind)} is not a valid kind of harm`)
+      return !isRequired(harm.kind, ports.policy?.requirements) || isApproved(harm) === true
+    }
+    if (!isApproved(harmOfStep(step, locked, scope.values()))) return false
+    const consequences = consequencesOf(step, scope.values())
+    return consequences !== undefined && areAccepted(consequences, memory.accepted)
+  })
+}
+
 /** Obtains approval for an `approve` step, either in advance or by asking, and records the approved impact. */
 export async function getApproval(
   run: Run,
@@ -52,9 +72,10 @@ export async function getApproval(
   // A pre-approval cannot widen the limits that an approver has set.
   const isBounded = memory.approved.some(({ kind }) => kind === harm?.kind)
   const isInAdvance = step.inAdvance && step.if && !isBounded && !holds(step.if, scope.values())
-  const decision =
-    (isInAdvance && (await ports.policy?.approveInAdvance(path, approval))) || (await ask(approval))
-  if (harm && ports.policy) memory.keepApproved(harm)
+  const advance = isInAdvance && (await ports.policy?.approveInAdvance(path, approval))
+  const decision = advance || (await ask(approval))
+  if (harm && (ports.policy ?? step.consequences)) memory.keepApproved(harm)
+  if (!advance) memory.keepAccepted(codesOf(approval.consequences))
   return decision
 }
 

@@ -42,6 +42,8 @@ export class Memory {
   overrides: readonly OverrideUsed[]
   /** The approved impacts, excluding any that a later approval includes. */
   approved: readonly Harm[]
+  /** The codes of the consequences that approvers have accepted. */
+  accepted: readonly string[]
   preflight: RunState['preflight']
 
   constructor(state: RunState) {
@@ -54,6 +56,7 @@ export class Memory {
     this.#asks = state.asks ?? 0
     this.overrides = state.overrides ?? []
     this.approved = state.approved ?? []
+    this.accepted = state.accepted ?? []
     this.preflight = state.preflight
     this.#index()
   }
@@ -68,6 +71,7 @@ export class Memory {
       ...(this.#asks === 0 ? {} : { asks: this.#asks }),
       ...(this.overrides.length === 0 ? {} : { overrides: this.overrides }),
       ...(this.approved.length === 0 ? {} : { approved: this.approved }),
+      ...(this.accepted.length === 0 ? {} : { accepted: this.accepted }),
       ...(this.preflight !== undefined && { preflight: this.preflight }),
     }
     if (!this.rollback) return forward
@@ -197,6 +201,11 @@ export class Memory {
 
   keepApproved(harm: Harm): void {
     this.approved = [...this.approved.filter((before) => !covers(harm, before)), { ...harm }]
+  }
+
+  /** Only the newest codes are kept, so a run with thousands of questions may ask again. */
+  keepAccepted(codes: readonly string[]): void {
+    this.accepted = [...new Set([...this.accepted, ...codes])].slice(-1000)
   }
 
   beginRollback(failure: Failure, decision: Decision | undefined): void {

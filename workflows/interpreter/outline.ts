@@ -5,9 +5,12 @@ import { LoopLines, type OutlineLine } from './loop-lines.ts'
 import { contextOf, type Iteration, type StepContext } from './step-context.ts'
 import type { StepStatus, StepView } from '../contract/ports.ts'
 import { summaryOf } from './summary.ts'
+import type { PendingStep } from './upcoming.ts'
 
 interface Node extends OutlineLine {
   readonly place: Place | undefined
+  /** Set if the line is a step. */
+  source?: PendingStep
 }
 
 /** The loop iteration that a line belongs to. For nested loops, `outer` is the enclosing iteration. */
@@ -106,6 +109,16 @@ export class Outline {
     this.#top.forEach(end)
   }
 
+  /** Returns the outermost steps that have not started, in order, and the action that is waiting for an approval. */
+  *pending(lines: readonly OutlineLine[] = this.#top): Generator<PendingStep> {
+    for (const { view, loop, children } of lines) {
+      const { source } = this.#nodes.get(view.step) ?? {}
+      if (source && (view.status === 'pending' || view.status === 'asking')) yield source
+      else if (view.status === 'pending' || view.status === 'running')
+        yield* this.pending([...(loop?.iterations ?? []), ...children])
+    }
+  }
+
   get isLong(): boolean {
     return this.#nodes.size > mostUnfolded
   }
@@ -132,6 +145,7 @@ export class Outline {
       const context = contextOf(step, parent)
       const summary = summaryOf(step, this.#actions, context.scope.values())
       const node = this.#node(context.path, summary, depth, place)
+      node.source = { step, context }
       if (step.name === undefined && (['parallel', 'set'].includes(step.kind) || isPlainGroup(step)))
         node.view = { ...node.view, unnamed: true }
       const body = step.kind === 'call' ? foreseenCallee(step, context) : context

@@ -46,6 +46,10 @@ export class Scope {
     return new Scope(this.#initial, this.#locals, { variables: { ...this.#shared.variables } }, this.#outputs)
   }
 
+  withoutVariables(): Scope {
+    return new Scope(this.#initial, this.#locals, { variables: { current: {} } }, this.#outputs)
+  }
+
   /** Returns the scope for steps that run even after an `end` step. */
   despiteEnd(): Scope {
     return new Scope(this.#initial, this.#locals, { variables: this.#shared.variables }, this.#outputs)

@@ -14,7 +14,7 @@ import {
   StepFailure,
 } from './failure.ts'
 import { isNotConfigured, summaryOf } from './summary.ts'
-import { needsPolicy } from './harm-approval.ts'
+import { isSettled, needsPolicy } from './harm-approval.ts'
 import { whyTooLong } from './loop-limits.ts'
 import { noticeOf, notificationStepResult } from './notice.ts'
 import { overrideNote } from './override.ts'
@@ -207,7 +207,8 @@ export class Walker {
     let startedMs = ports.now()
     const summary = summaryOf(step, program.actions, context.scope.values())
     try {
-      if (!isNeeded(step, context) && !needsPolicy(this.#run, step, context))
+      const isWanted = isNeeded(step, context) || needsPolicy(this.#run, step, context)
+      if (!isWanted || isSettled(this.#run, step, context))
         return this.#end(step, context, { status: 'notNeeded', startedMs, endedMs: startedMs })
       if (!hasBody(step)) await this.#direction.beforeStep(step, context)
       const preflight = this.#direction.preflight?.(step)

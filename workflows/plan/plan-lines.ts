@@ -1,3 +1,4 @@
+import type { Requirement } from '../../dsl/policy/rules.ts'
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
 import type { GateStep, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
 import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
@@ -25,6 +26,8 @@ export interface PlanStart {
   readonly skipsRecovered?: boolean
   /** Set if there is a policy. Returns whether the policy accepts the requester's pre-approval. */
   readonly acceptsInAdvance?: (approval: Pick<Approval, 'by' | 'people' | 'notRequester' | 'harm'>) => boolean
+  /** Set if there is a policy. */
+  readonly requirements?: readonly Requirement[] | undefined
   /** Set if only the list of changes is needed. The planner then continues past steps that would fail. */
   readonly preflight?: { readonly ended: EndedSteps; readonly needsOutputOf: (step: Step) => boolean }
 }

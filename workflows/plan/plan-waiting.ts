@@ -1,6 +1,7 @@
 import { answerRule } from '../../dsl/program/answer.ts'
 import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
-import { type Harm, harmIn, isAtLeast } from '../../dsl/program/harm.ts'
+import { areAccepted, codesOf, type Consequence, consequencesIn } from '../../dsl/program/consequence.ts'
+import { type Harm, harmIn, type HarmKind, harmKinds, isAtLeast } from '../../dsl/program/harm.ts'
 import type {
   ApproveStep,
   AskStep,
@@ -9,9 +10,13 @@ import type {
   TimeTemplates,
   WaitStep,
 } from '../../dsl/program/program.ts'
-import { defined, recordOf } from '../../dsl/util/json.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
+import { defined, mapValues, recordOf, type Values } from '../../dsl/util/json.ts'
 import { isoTime, messageOf } from '../../dsl/util/text.ts'
-import { answerSpecOf } from '../interpreter/approval.ts'
+import { longForm, shortForm } from '../../views/run/consequences.ts'
+import { isRequired } from '../decisions/requirements.ts'
+import { answerSpecOf, withEvidence } from '../interpreter/approval.ts'
+import { consequencesOf } from '../interpreter/consequences.ts'
 import { renderText, withoutBold } from '../interpreter/summary.ts'
 import { reachable } from '../interpreter/wait.ts'
 import {
@@ -46,6 +51,24 @@ export function conditionToAsk(
   return isCovered || acceptsInAdvance({ ...step, ...(harm && { harm }) }) ? step.if : step.inAdvance.if
 }
 
+/** Predicts that a run will not ask, as `isSettled` in the interpreter decides. */
+export function isSettled(lines: PlanLines, step: ApproveStep, here: PlanContext): boolean {
+  const { approvals } = lines.notes
+  const isApproved = (kind: HarmKind) => approvals.some(({ harm }) => harm && isAtLeast(harm.kind, kind))
+  const named = step.whenRequired && predictTemplate(step.whenRequired, here)
+  const required = harmKinds.find((kind) => named?.kind === 'value' && named.value === kind)
+  if (required) return !isRequired(required, lines.start.requirements) || isApproved(required)
+  const harm = predictHarm(lines, step, here)
+  const codes = approvals.flatMap((before) => before.codes ?? [])
+  if (!step.consequences || !harm || !isApproved(harm.kind) || codes.length === 0) return false
+  const known = orElse(() => consequencesOf(step, knownValues(here)))
+  if (known) return areAccepted(known, codes)
+  // Consequences that are written out in the runbook have no codes unless it gives them some.
+  if (step.consequences.some(({ value }) => value.kind === 'map' && !('code' in value.entries))) return false
+  lines.notes.leaveOpen('The run asks again if it finds a consequence that was not approved.')
+  return true
+}
+
 /** Predicts the impact that a step asks to have approved. Omits limits that are not known until the run. */
 function predictHarm(lines: PlanLines, { covers }: ApproveStep, here: PlanContext): Harm | undefined {
   if (covers?.kind !== 'map') return undefined
@@ -55,16 +78,21 @@ function predictHarm(lines: PlanLines, { covers }: ApproveStep, here: PlanContex
 export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanContext): void {
   const allows = step.kind === 'ask' ? allowedBy(step, here) : undefined
   if (allows?.kind === 'wrong') return lines.addFailing(step, here, allows)
-  const asks = renderText(step.message, knownValues(here))
+  const values = knownValues(here)
+  const consequences = predictConsequences(step, values)
+  const long = longForm(consequences ?? []).join('\n')
+  const asks = withEvidence(long, renderText(step.message, values))
+  const brief = consequences
+    ? shortForm(consequences).join('\n')
+    : step.brief && renderText(withoutBold(step.brief), values)
   const people = step.kind === 'approve' ? step.people : undefined
   const harm = step.kind === 'approve' ? predictHarm(lines, step, here) : undefined
   lines.notes.approvals.push({
     step: here.path,
     summary: lines.summary(step, here),
     message: asks,
-    text: renderText(withoutBold(step.message), knownValues(here)),
-    ...(step.brief && { brief: renderText(withoutBold(step.brief), knownValues(here)) }),
-    ...defined({ by: step.by, people, harm }),
+    text: withEvidence(long, renderText(withoutBold(step.message), values)),
+    ...defined({ brief, by: step.by, people, harm, codes: consequences && codesOf(consequences) }),
     ...(allows?.kind === 'value' && { allows: allows.value }),
   })
   lines.setUnknown(step, here, 'a question must be answered first')
@@ -74,6 +102,19 @@ export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanCon
     lines.changedBy(step, here)
   }
   lines.add(step, here, { certainty: 'sure', asks, ...lines.undoOf(step, here) })
+}
+
+/** Evaluates each consequence as far as possible. `…` stands for what is not known until the run. */
+function predictConsequences(step: QuestionStep, values: Values): readonly Consequence[] | undefined {
+  if (step.kind !== 'approve') return undefined
+  return step.consequences?.flatMap((one) => {
+    const known = orElse(() => consequencesOf({ ...step, consequences: [one] }, values))
+    const fields =
+      one.value.kind === 'map' && mapValues(one.value.entries, (field) => renderText(field, values))
+    return (
+      known ?? (fields ? orElse(() => consequencesIn(fields)) : undefined) ?? [{ kind: 'note', text: '…' }]
+    )
+  })
 }
 
 function allowedBy(step: AskStep, here: PlanContext): Prediction<string> {

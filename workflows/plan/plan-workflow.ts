@@ -116,6 +116,7 @@ async function planned(
     },
     longLoops: loaded.longLoops,
     skipsRecovered,
+    requirements: loaded.requirements,
     ...(loaded.requirements && {
       acceptsInAdvance: (approval) =>
         whyNotInAdvance(loaded, withRequirements(approval, loaded.requirements)) === undefined,

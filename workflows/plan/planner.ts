@@ -28,7 +28,7 @@ import {
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
 import { PlanNotes } from './plan-notes.ts'
 import { PlanSteps } from './plan-steps.ts'
-import { conditionToAsk, planQuestion, planWait } from './plan-waiting.ts'
+import { conditionToAsk, isSettled, planQuestion, planWait } from './plan-waiting.ts'
 import { refusalText } from '../interpreter/preflight.ts'
 import { tooLongAtStart, whyTooLong } from '../interpreter/loop-limits.ts'
 import { summaryOf } from '../interpreter/summary.ts'
@@ -115,6 +115,8 @@ export class Planner {
   async #step(step: Step, at: PlanContext): Promise<void> {
     if (at.scope.ended !== undefined) return this.#lines.add(step, at, { certainty: 'sure' }, 'no')
     const here: PlanContext = at.doubts.get(mayHaveEnded) ? { ...at, happens: 'perhaps' } : at
+    if (step.kind === 'approve' && isSettled(this.#lines, step, here))
+      return this.#lines.add(step, here, { certainty: 'sure' }, 'no')
     const condition = step.kind === 'approve' ? conditionToAsk(this.#lines, step, here) : step.if
     if (condition === undefined) return this.#withParts(step, here)
     const needed = predictExpression(condition, here, (values) => holds(condition, values))

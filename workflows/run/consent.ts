@@ -1,17 +1,20 @@
 import { workflowInfo } from '@temporalio/workflow'
 import { covers } from '../../dsl/program/harm.ts'
 import { afterColon } from '../../dsl/util/text.ts'
-import type { Waiting } from '../contract/ports.ts'
+import { areAccepted } from '../../dsl/program/consequence.ts'
+import type { Approval, Waiting } from '../contract/ports.ts'
 import type { Consent } from '../contract/run-api.ts'
 import type { Decidable } from '../decisions/updates.ts'
 import { type Parties, whyNotAllowed } from '../decisions/who-may.ts'
 import { memoOf } from './run-memo.ts'
 
+const coded = ({ consequences = [] }: Approval) => consequences.filter(({ code }) => code !== undefined)
+
 const changed = 'This question differs from the one in the proposal, so the earlier approval does not apply.'
 
 /**
  * Returns the approval of an incident's proposal if that approval also applies to this question. The approved impact
- * must include the question's impact, and the approver must be allowed to approve here. If there is no policy or no
+ * must include the question's impact, the question must have no new consequence, and the approver must be allowed to approve here. If there is no policy or no
  * declared impact, the proposal must have shown exactly the same text. Returns an explanation instead if the question
  * has changed.
  *
@@ -23,11 +26,11 @@ export function consentFor(
 ): Consent | typeof changed | undefined {
   const { consent } = memoOf()
   if (consent === undefined || ask !== 1 || approval === undefined) return undefined
-  const { incident, step, message, harm, author } = consent
+  const { incident, step, message, harm, codes, author } = consent
   if (incident !== workflowInfo().parent?.workflowId) return undefined
   const isSame =
     policy && harm && approval.harm
-      ? covers(harm, approval.harm)
+      ? covers(harm, approval.harm) && (!codes || areAccepted(coded(approval), codes))
       : failure.step === step && approval.message.trim() === message.trim()
   if (!isSame) return changed
   const isPlain = !approval.manual && !approval.answer && approval.overrides === undefined

@@ -1,6 +1,7 @@
 import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
 import { defined } from '../../dsl/util/json.ts'
+import { shortened } from '../../dsl/util/text.ts'
 import { leadText } from '../../views/run/question.ts'
 import type { NewEntry } from '../contract/evidence-entry.ts'
 import type { Approval, Decision, Waiting } from '../contract/ports.ts'
@@ -52,7 +53,7 @@ export function askedEntry(waiting: Waiting): NewEntry {
     step: failure.step,
     summary: failure.summary,
     what: approval ? askedFor(approval) : failure.kind,
-    message: (approval?.message ?? failure.message).slice(0, longestMessage),
+    message: shortened(approval?.message ?? failure.message, longestMessage),
     ...(approval?.brief !== undefined && { brief: leadText(waiting) }),
     ...defined({ by: approval?.by, people: approval?.people, notRequester: approval?.notRequester }),
     ...(approval?.expiresMs !== undefined && { expires: new Date(approval.expiresMs).toISOString() }),

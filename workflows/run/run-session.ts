@@ -6,6 +6,7 @@ import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
 import { defined, type Values } from '../../dsl/util/json.ts'
 import { availabilityLines } from '../../views/availability.ts'
+import { requestOf } from '../../views/run/request.ts'
 import { recoveryLines } from '../../views/recovery.ts'
 import type { NewEntry } from '../contract/evidence-entry.ts'
 import type { LockHolder } from '../contract/lock.ts'
@@ -102,7 +103,14 @@ export class RunSession implements Decidable {
 
   get #waitingNow(): Waiting | undefined {
     const { waiting } = this.#view
-    return waiting && withTerms(waiting, this.#given, this)
+    return waiting && withTerms({ ...waiting, ...this.#requestFor(waiting) }, this.#given, this)
+  }
+
+  /** An unsigned start is itself the question, and an incident has no request. */
+  #requestFor({ approval }: Waiting): Pick<Waiting, 'requested'> {
+    const isRequested = approval && !approval.request && this.#info.workflowType !== incidentWorkflow
+    if (!this.loaded || !isRequested) return {}
+    return { requested: requestOf({ ...this.loaded, cluster: this.#cluster, reason: memoOf().reason }) }
   }
 
   get policy(): Policy | undefined {

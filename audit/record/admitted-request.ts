@@ -1,0 +1,25 @@
+import type { Program } from '../../dsl/program/program.ts'
+import { mapIn } from '../../dsl/util/json.ts'
+import { requestOf } from '../../views/run/request.ts'
+import type { RunRequest } from '../../workflows/contract/ports.ts'
+import type { Archive } from './archive.ts'
+import { parseStored } from './sql.ts'
+import { StoreError } from './store.ts'
+
+/** Returns the request for which a worker admitted a run, or undefined if there is no admission. Throws `StoreError`. */
+export async function readAdmittedRequest(store: Archive, key: string): Promise<RunRequest | undefined> {
+  const events = await store.eventsNamed(key, ['run.began', 'run.admitted'])
+  const began = events.find((event) => event.name === 'run.began')?.data
+  const admitted = events.find((event) => event.name === 'run.admitted')?.data
+  if (began === undefined || admitted === undefined) return undefined
+  const blob = await store.blob(began.program)
+  if (blob === undefined) throw new StoreError(`The program ${began.program} is missing from ${store.name}.`)
+  const program = parseStored<Program>(store.name, Buffer.from(blob).toString())
+  return requestOf({
+    ...began,
+    program,
+    inputs: mapIn(began.inputs),
+    by: admitted.by,
+    signer: admitted.signer,
+  })
+}

@@ -1,0 +1,63 @@
+import { expect, test } from '@jest/globals'
+import { type Consequence, consequenceKinds } from '../../dsl/program/consequence.ts'
+import { fc } from '../../test/support/properties.ts'
+import { briefRows, longForm, shortForm } from './consequences.ts'
+import { rowsOf } from './lines.ts'
+
+const words = fc.array(fc.stringMatching(/^[a-z]{1,50}$/), { maxLength: 30 }).map((all) => all.join(' '))
+
+/** Each consequence starts with its number, in both forms. */
+const lists = fc
+  .array(fc.record({ kind: fc.constantFrom(...consequenceKinds), text: words, brief: fc.option(words) }), {
+    maxLength: 25,
+  })
+  .map((all) =>
+    all.map(({ kind, text, brief }, at): Consequence => ({
+      kind,
+      text: `#${at} ${text}`.trim(),
+      ...(brief !== null && { brief: `#${at} ${brief}`.trim() }),
+    })),
+  )
+
+const numbersIn = (lines: readonly string[]) =>
+  lines.flatMap((line) => /#(\d+)/.exec(line)?.[1] ?? []).map(Number)
+const isRisk = ({ kind }: Consequence) => kind === 'warning' || kind === 'loss'
+
+test('the long form has every consequence once and in full, and nothing else', () => {
+  fc.assert(
+    fc.property(lists, (all) => {
+      const unlabelled = longForm(all).map((line) => line.slice(line.indexOf('#')))
+      expect(unlabelled.toSorted()).toEqual(all.map(({ text }) => text).toSorted())
+    }),
+  )
+})
+
+test('the short form fits a phone, keeps the order of the long form, and counts exactly what it leaves out', () => {
+  fc.assert(
+    fc.property(lists, (all) => {
+      const short = shortForm(all)
+      const shown = numbersIn(short)
+      expect(short.reduce((sum, line) => sum + rowsOf(line), 0)).toBeLessThanOrEqual(briefRows)
+      expect(shown).toEqual(numbersIn(longForm(all)).filter((number) => shown.includes(number)))
+      const others = all.filter((_, at) => !shown.includes(at))
+      const risks = others.filter(isRisk).length
+      const including = risks === 0 ? '' : `, including ${risks} WARNING${risks === 1 ? '' : 'S'}`
+      expect(short.slice(shown.length)).toEqual(
+        others.length === 0 ? [] : [`${others.length} more in the details${including}.`],
+      )
+    }),
+  )
+})
+
+test('a warning is left out only for the first problem, change and loss, and for earlier warnings', () => {
+  fc.assert(
+    fc.property(lists, (all) => {
+      const shown = numbersIn(shortForm(all)).flatMap((at) => all[at] ?? [])
+      if (all.every((one) => one.kind !== 'warning' || shown.includes(one))) return
+      const firsts = ['problem', 'change', 'loss'].flatMap(
+        (kind) => all.find((one) => one.kind === kind) ?? [],
+      )
+      expect(shown.filter(({ kind }) => kind !== 'warning')).toEqual(firsts)
+    }),
+  )
+})
