@@ -4,6 +4,7 @@ import { expect, test } from '@jest/globals'
 import { catalogue } from '../activities/catalogue.ts'
 import { compileRunbook } from '../dsl/compile/compile.ts'
 import { lineText, rowsOf } from '../views/run/lines.ts'
+import { briefRows } from '../views/run/consequences.ts'
 import { mostRows, questionView } from '../views/run/question.ts'
 import { libraryOf, ownRunbooks, readRunbooks } from '../worker/runbooks/runbooks.ts'
 import { readTests } from './read-tests.ts'
@@ -19,7 +20,7 @@ test.each(readdirSync(ownRunbooks()).filter((name) => name.endsWith('.test.yaml'
   const compiled = compileRunbook({ file: name, text: library.get(name)?.text ?? '', catalogue, library })
   const read = readTests(file, readFileSync(join(ownRunbooks(), file), 'utf8'))
   if (!compiled.ok || !read.ok) throw new Error(`${file} has errors.`)
-  const leads = new Set<string>()
+  const [leads, approvals] = [new Set<string>(), new Set<string>()]
   for (const one of read.value.tests) {
     const { waits } = await playTest(
       read.value,
@@ -27,9 +28,17 @@ test.each(readdirSync(ownRunbooks()).filter((name) => name.endsWith('.test.yaml'
       compiled.value,
       (action, given, input) => catalogue.get(action)?.complete?.(given, input) ?? given,
     )
-    for (const { title, lead, how } of waits.map(questionView))
-      leads.add([title, ...lead.map(lineText), how].join('\n'))
+    for (const waiting of waits) {
+      const { title, lead, how } = questionView(waiting)
+      const shown = [title, ...lead.map(lineText), how].join('\n')
+      leads.add(shown)
+      if (waiting.approval) approvals.add(shown)
+    }
   }
   const rows = (lead: string) => lead.split('\n').reduce((sum, line) => sum + rowsOf(line), 0)
-  expect([...leads].filter((lead) => rows(lead) > mostRows || holes.test(lead))).toEqual([])
+  expect(
+    [...leads].filter(
+      (lead) => rows(lead) > (approvals.has(lead) ? briefRows + 4 : mostRows) || holes.test(lead),
+    ),
+  ).toEqual([])
 })

@@ -36,13 +36,10 @@ steps:
         name: remove the leftovers
         approve:
           inAdvance: '!inputs.ask'
-          brief: |
-            Proposed: remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}.
-            Keeps live data and backups. Cannot be undone.
-          message: |
-            Remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}?
-
-            ${{ steps.found.lines.join('\n') }}
+          consequences:
+            - { kind: change, text: 'remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}.' }
+            - { kind: undo, text: This cannot be undone. Live data and backups are kept. }
+          message: ${{ steps.found.lines.join('\n') }}
       - id: removal
         uses: etcd.leftovers.remove
         with:

@@ -33,10 +33,21 @@ checks:
 steps:
   - phase: Stage the new binaries on every host
     onFailure: fail
-  - if: steps.before.voters == 1
-    call: etcd.ask-outage
-    with:
-      question: Downgrade it to ${{ inputs.version }} now?
+  - id: consent
+    name: downgrade ${{ inputs.cluster }}
+    if: steps.before.voters == 1 || steps.plan.order.size() > 0
+    approve:
+      covers: { harm: '${{ steps.before.voters == 1 ? "outage" : "disruption" }}' }
+      whenRequired: '${{ steps.before.voters == 1 ? "" : "disruption" }}'
+      consequences:
+        - { if: steps.before.voters == 1, kind: problem, text: '${{ inputs.cluster }} has only one member.' }
+        - kind: change
+          text: >-
+            etcd ${{ steps.before.version }} -> ${{ inputs.version }}, restarting
+            ${{ steps.plan.order.map(m, m.name).join(', ') }} in turn.
+        - if: steps.before.voters == 1
+          kind: effect
+          text: It will be unavailable while that member is stopped, usually for a few seconds.
   - name: validate the downgrade with etcd
     uses: etcd.downgrade
     with:

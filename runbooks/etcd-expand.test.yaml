@@ -18,7 +18,7 @@ tests:
       etcd.member.add: [{ id: a2, initialCluster: two }, { id: a3, initialCluster: three }]
     decide: [approve: consent]
     expect:
-      waits: [{ at: consent, message: Grow demo from 1 to 3 voting members }]
+      waits: [{ at: consent, message: grow demo from 1 to 3 voting members }]
       includes:
         - etcd.member.plan: { change: expand, hosts: [host-2, host-3], names: [], even: false }
         - etcd.destination.check: { member: etcd-1, host: host-3, joining: true, matching: true, without: [] }

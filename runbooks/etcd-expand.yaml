@@ -64,13 +64,13 @@ steps:
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
-      brief: |
-        Proposed: grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} members.
-        No data loss. Use etcd-shrink to undo this.
-      message: |
-        Grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members?
-
-        ${{ steps.plan.text }}
+      consequences:
+        - kind: change
+          text: >-
+            grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members, on
+            ${{ steps.plan.steps.map(s, s.host).join(', ') }}.
+        - { kind: undo, text: Use etcd-shrink to undo this. }
+      message: ${{ steps.plan.text }}
   - id: address
     name: set the real peer address of ${{ vars.first.name }}
     if: vars.unreachable
@@ -86,11 +86,16 @@ steps:
       - id: restart
         if: steps.listens.peerPort != "open"
         steps:
-          - approve:
+          - name: accept an outage of ${{ inputs.cluster }}
+            approve:
               covers: { harm: outage }
-              message: >-
-                ${{ vars.first.name }}, the only member of ${{ inputs.cluster }}, is not listening on its real peer
-                address. Restart it? The cluster will be unavailable during the restart.
+              consequences:
+                - kind: problem
+                  text: >-
+                    ${{ vars.first.name }}, the only member of ${{ inputs.cluster }}, is not listening on its real peer
+                    address.
+                - { kind: change, text: restart it. }
+                - { kind: effect, text: The cluster will be unavailable during the restart. }
           - uses: service.stop
             with: { alone: true }
             undo: service.start

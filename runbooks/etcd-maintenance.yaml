@@ -70,10 +70,12 @@ steps:
     if: steps.before.margin < 1
     approve:
       covers: { harm: outage }
-      message: |
-        ${{ inputs.cluster }} has ${{ steps.before.voters }} voting member(s) and cannot tolerate losing any. It may be
-        unavailable while a member rewrites its database (up to ${{ asBytes(steps.before.dbSizeBytes) }}). This takes
-        seconds per gigabyte, or a minute on a slow disk. Defragment now?
+      consequences:
+        - kind: problem
+          text: ${{ inputs.cluster }} has ${{ steps.before.voters }} voting member(s) and cannot tolerate losing any.
+        - { kind: change, text: 'defragment its databases (up to ${{ asBytes(steps.before.dbSizeBytes) }}).' }
+        - kind: effect
+          text: It may be unavailable meanwhile, for seconds per gigabyte or a minute on a slow disk.
   - id: safety
     if: inputs.backup
     steps:

@@ -25,7 +25,7 @@ tests:
     inputs: { ask: true }
     decide: [approve: consent]
     expect:
-      waits: [{ at: consent, message: Move 2 members of demo }]
+      waits: [{ at: consent, message: move 2 member(s) of demo }]
       includes:
         - etcd.member.plan: { change: move, members: [etcd-1, etcd-2], hosts: [host-5, host-4] }
         - etcd.destination.check: { member: etcd-2, host: host-4, matching: true }

@@ -51,18 +51,18 @@ checks:
 
 steps:
   - id: consent
+    name: move the members
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
-      brief: |
-        Proposed: move ${{ steps.plan.steps.size() }} member(s) of ${{ inputs.cluster }}, one at a time. Failure tolerance during a move: ${{ steps.plan.lowest }}.
-        No data loss. To undo a finished move, move the member back.
-      message: >
-        Move ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }}? While each member is down, the failure
-        tolerance is ${{ steps.plan.lowest }}.
-
-
-        ${{ steps.plan.text }}
+      consequences:
+        - kind: change
+          brief: move ${{ steps.plan.steps.map(s, s.member + ' from ' + s.from + ' to ' + s.host).join(', ') }}.
+          text: |
+            move ${{ steps.plan.steps.size() }} member(s) of ${{ inputs.cluster }}, one at a time.
+            ${{ steps.plan.text }}
+        - { kind: effect, text: 'Failure tolerance while a member is down: ${{ steps.plan.lowest }}.' }
+        - { kind: undo, text: 'To undo a finished move, move the member back.' }
   - id: move
     name: for each change
     forEach: steps.plan.steps

@@ -39,6 +39,15 @@ checks:
 
 steps:
   - phase: Copy the data while the member is running
+  - id: consent
+    name: move ${{ inputs.member }}
+    approve:
+      covers: { harm: disruption }
+      whenRequired: disruption
+      consequences:
+        - { kind: change, text: 'move ${{ inputs.member }} from ${{ vars.old.host }} to ${{ inputs.to }}.' }
+        - { kind: effect, text: 'Failure tolerance while it is down: ${{ steps.before.margin - 1 }}.' }
+        - { kind: undo, text: 'To undo a finished move, move the member back.' }
   - if: has(steps.destination.otherVersion) && steps.destination.otherVersion
     call: etcd.match-version
   - id: warm # A copy of a running member may be inconsistent. It only speeds up the final sync after the stop.

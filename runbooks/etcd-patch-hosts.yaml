@@ -44,12 +44,16 @@ steps:
     name: patch the hosts
     approve:
       inAdvance: '!inputs.ask'
-      covers: { harm: disruption }
-      message: |
-        Proposed for each host of ${{ inputs.cluster }}, one at a time: ${{ inputs.command == "" ? "reboot it." : (inputs.reboot ? "run this as root, then reboot." : "run this as root.") }}
-        ${{ inputs.command }}
-        This cannot be undone.
-  - if: steps.before.voters == 1
+      covers: { harm: '${{ steps.before.voters == 1 && inputs.ask ? "outage" : "disruption" }}' }
+      consequences:
+        - { if: steps.before.voters == 1, kind: problem, text: '${{ inputs.cluster }} has only one member.' }
+        - kind: change
+          text: |
+            for each host of ${{ inputs.cluster }}, one at a time, ${{ inputs.command == "" ? "reboot it." : (inputs.reboot ? "run this as root, then reboot:" : "run this as root:") }}
+            ${{ inputs.command }}
+        - { if: steps.before.voters == 1, kind: effect, text: It will be unavailable while that member is stopped. }
+        - { kind: undo, text: This cannot be undone. }
+  - if: steps.before.voters == 1 && !inputs.ask # An outage is never approved in advance here.
     call: etcd.ask-outage
     with: { question: 'Patch it now?' }
 

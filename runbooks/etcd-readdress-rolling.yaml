@@ -45,13 +45,18 @@ checks:
 steps:
   - phase: Prepare for both addresses
   - id: consent
-    name: accept an outage of ${{ inputs.cluster }} while its only member restarts
-    if: steps.before.voters == 1
+    name: change the addresses of ${{ inputs.cluster }}
     approve:
-      covers: { harm: outage }
-      message: |
-        ${{ inputs.cluster }} has only one member. It will be unavailable while that member restarts, which takes a few
-        seconds and happens up to twice. Change its address now?
+      covers: { harm: '${{ steps.before.voters == 1 ? "outage" : "disruption" }}' }
+      whenRequired: '${{ steps.before.voters == 1 ? "" : "disruption" }}'
+      consequences:
+        - { if: steps.before.voters == 1, kind: problem, text: '${{ inputs.cluster }} has only one member.' }
+        - kind: change
+          text: ${{ steps.plan.members.map(m, m.moves, m.host + ' ' + m.former + ' -> ' + m.address).join(', ') }}.
+        - kind: effect
+          text: >-
+            ${{ steps.before.voters == 1 ? "It will be unavailable while that member restarts, which takes a few seconds and happens up to twice."
+            : "The members restart in turn." }}
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true }

@@ -8,7 +8,9 @@ description: |
   any member is stopped, a throwaway etcd tests the new configuration on every host. The run also checks new
   certificates against the current ones, so that all members trust each other at all times. The previous configuration
   and certificates are kept next to the new ones, and a rollback restores them. A single-member cluster is unavailable
-  during the restart, so the run asks for approval first.
+  during the restart, so the run asks for approval first. So it does if the database already exceeds a new quota. It
+  warns about a quota near the database's size, a lower request limit, an election timeout of less than 10 heartbeats,
+  and turning off compaction or certificate authentication.
 inputs:
   cluster: { type: cluster, description: The cluster to change }
   settings:
@@ -49,9 +51,22 @@ checks:
 
 steps:
   - phase: Test the configuration on every host
-  - if: steps.before.voters == 1
-    call: etcd.ask-outage
-    with: { question: 'Reconfigure it now?' }
+  - id: consent
+    name: reconfigure ${{ inputs.cluster }}
+    approve:
+      covers: { harm: '${{ steps.before.voters == 1 ? "outage" : "disruption" }}' }
+      whenRequired: '${{ steps.before.voters == 1 || steps.plan.stopsWrites ? "" : "disruption" }}'
+      consequences:
+        - { if: steps.before.voters == 1, kind: problem, text: '${{ inputs.cluster }} has only one member.' }
+        - ${{ steps.plan.consequences }}
+        - kind: effect
+          text: >-
+            ${{ steps.before.voters == 1 ? "It will be unavailable while that member is stopped, usually for a few seconds."
+            : "The members restart in turn." }}
+        - { kind: undo, text: A rollback restores the old settings. }
+  - if: steps.plan.warnings.size() > 0
+    notify:
+      message: "WARNING for ${{ inputs.cluster }}: ${{ steps.plan.warnings.join(' ') }}"
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true }

@@ -77,14 +77,13 @@ steps:
     if: steps.old.ownWrites != ""
     approve:
       covers: { harm: disruption }
-      brief: |
-        The member on ${{ vars.old.host }} may have writes that ${{ inputs.cluster }} lacks.
-        Proposed: remove it.
-        Data loss: those writes (number unknown). Its data directory is kept, but the removal cannot be undone.
-      message: |
-        ${{ steps.old.ownWrites }} **Writes that exist only in this data will be lost.** The number of such writes is
-        unknown. ${{ inputs.cluster }} is at revision ${{ steps.before.revision }}. The data directory on
-        ${{ vars.old.host }} will be moved aside, not deleted.
+      consequences:
+        - kind: problem
+          brief: The member on ${{ vars.old.host }} may have writes that ${{ inputs.cluster }} lacks.
+          text: ${{ steps.old.ownWrites }} ${{ inputs.cluster }} is at revision ${{ steps.before.revision }}.
+        - { kind: change, text: 'remove ${{ inputs.member }}.' }
+        - { kind: loss, text: Writes that exist only in this data will be lost. Their number is unknown. }
+        - { kind: undo, text: 'The removal cannot be undone, but the data directory on ${{ vars.old.host }} is kept.' }
   - if: inputs.backup
     uses: etcd.backup
     with:

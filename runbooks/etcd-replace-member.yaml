@@ -89,6 +89,14 @@ checks: # Check the preconditions of both the removal and the addition before st
 
 steps:
   - phase: Replace ${{ inputs.member }} with a new member on ${{ inputs.to }}
+  - id: consent
+    name: replace ${{ inputs.member }}
+    approve:
+      covers: { harm: disruption }
+      whenRequired: disruption
+      consequences:
+        - { kind: change, text: '${{ steps.plan.steps[0].text }}' }
+        - { kind: undo, text: Removing a member cannot be undone. }
   - if: has(steps.check.otherVersion) && steps.check.otherVersion
     call: etcd.match-version
   - id: backup

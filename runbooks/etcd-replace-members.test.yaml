@@ -21,7 +21,7 @@ tests:
     inputs: { ask: true }
     decide: [approve: consent]
     expect:
-      waits: [{ at: consent, message: 'Replace 1 members of demo (failure tolerance: 1 now, 1 at its lowest)' }]
+      waits: [{ at: consent, message: 'Failure tolerance: 1 now, 1 at its lowest' }]
       includes: [etcd.member.add: { member: etcd-4, host: host-4 }, etcd.member.remove: { member: etcd-3 }]
       outputs: { plan: the plan, lowestMargin: 1, members: [etcd-1, etcd-2, etcd-4], margin: 1, revision: 100 }
 

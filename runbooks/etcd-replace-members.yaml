@@ -72,18 +72,19 @@ checks:
 
 steps:
   - id: consent
+    name: replace the members
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
-      brief: |
-        Proposed: replace ${{ steps.plan.steps.size() }} member(s) of ${{ inputs.cluster }}, one at a time. Lowest failure tolerance: ${{ steps.plan.lowest }}.
-        No data loss. Removing a member cannot be undone.
-      message: >
-        Replace ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }} (failure tolerance:
-        ${{ steps.before.margin }} now, ${{ steps.plan.lowest }} at its lowest)?
-
-
-        ${{ steps.plan.text }}
+      consequences:
+        - kind: change
+          brief: replace ${{ steps.plan.steps.map(s, s.member + ' on ' + s.from + ' -> ' + s.host).join(', ') }}.
+          text: |
+            replace ${{ steps.plan.steps.size() }} member(s) of ${{ inputs.cluster }}, one at a time.
+            ${{ steps.plan.text }}
+        - kind: effect
+          text: 'Failure tolerance: ${{ steps.before.margin }} now, ${{ steps.plan.lowest }} at its lowest.'
+        - { kind: undo, text: Removing a member cannot be undone. }
 
   - phase: Remove the failed members and add their replacements
   - id: dead

@@ -58,8 +58,7 @@ checks:
       host: '${{ inputs.host == "" ? vars.hosts[0] : inputs.host }}'
       snapshot: ''
       controllers: ${{ [""].take(0) }}
-      collector: ''
-      caution: '${{ steps.found.point.ownership in ["other", "unknown"] ? "WARNING: backup may be from another cluster. " : "" }}'
+      unstopped: ''
   - id: kubernetes # The garbage collector caches missing owners until it is restarted.
     if: inputs.namespace != "" || (inputs.key + inputs.prefix).startsWith("/registry")
     steps:
@@ -73,14 +72,9 @@ checks:
             ${{ steps.plane.hosts.map(h, !h.reachable || "kube-controller-manager" in h.unmanaged + (h.kubelet ? [] : h.runs),
             h.host) }}
       - set:
-          caution: >-
-            ${{ vars.caution }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "kube-controller-manager will be paused."
-            : "WARNING: stop kube-controller-manager first." }}
-          collector: >-
-            ${{ vars.controllers.size() == 0 ? "" : "kube-controller-manager will be stopped on " + vars.controllers.join(", ") +
-            " during the write so that its garbage collector does not delete the objects. Pods keep running. "
-            }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "" :
-            "WARNING: this run cannot stop kube-controller-manager" + (vars.beyond.size() == 0 ? "" : " on " + vars.beyond.join(", ")) +
+          unstopped: >-
+            ${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "" :
+            "this run cannot stop kube-controller-manager" + (vars.beyond.size() == 0 ? "" : " on " + vars.beyond.join(", ")) +
             ". If it is running, its garbage collector may delete restored objects that have an owner. Stop it before you approve, and start it afterwards." }}
 
 steps:
@@ -128,23 +122,30 @@ steps:
     name: restore ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys
     approve:
       covers: { harm: change }
-      brief: |
-        Proposed: restore ${{ steps.staged.missing.count }} missing keys of ${{ inputs.cluster }}, as of revision ${{ steps.found.point.revision }}.
-        Data loss: the current values of ${{ steps.staged.overwritten.count }} overwritten keys. Undo with etcd-undo-keys.
-        ${{ vars.caution }}
-      message: >
-        Keys in **${{ inputs.cluster }}** will be restored from this state: ${{ steps.found.point.text }}
-
-
-        **${{ steps.staged.missing.count }} missing keys will be created.**
-        ${{ steps.staged.missing.names.join(", ") }}
-
-
-        **${{ steps.staged.overwritten.count }} keys will be overwritten.**
-        ${{ steps.staged.overwritten.names.join(", ") }}
-
-
-        ${{ vars.others }} ${{ vars.collector }}
+      consequences:
+        - kind: change
+          brief: >-
+            restore ${{ steps.staged.missing.count }} missing keys of ${{ inputs.cluster }}, as of revision
+            ${{ steps.found.point.revision }}.
+          text: >-
+            restore keys in ${{ inputs.cluster }} from this state: ${{ steps.found.point.text }}
+            ${{ steps.staged.missing.count }} missing keys will be created. ${{ steps.staged.missing.names.join(", ") }}
+        - if: steps.found.point.ownership in ["other", "unknown"]
+          kind: warning
+          text: the backup may be from another cluster.
+        - { kind: warning, text: '${{ vars.unstopped }}', brief: stop kube-controller-manager first. }
+        - kind: loss
+          brief: the current values of ${{ steps.staged.overwritten.count }} overwritten keys.
+          text: >-
+            ${{ steps.staged.overwritten.count }} keys will be overwritten. ${{ steps.staged.overwritten.names.join(", ") }}
+        - if: vars.controllers.size() > 0
+          kind: effect
+          brief: kube-controller-manager will be paused.
+          text: >-
+            kube-controller-manager will be stopped on ${{ vars.controllers.join(", ") }} during the write so that its
+            garbage collector does not delete the objects. Pods keep running.
+        - { kind: undo, text: Undo with etcd-undo-keys. }
+        - { kind: note, text: '${{ vars.others }}' }
 
   - phase: Write the keys
   - id: stopControllers

@@ -79,7 +79,7 @@ tests:
       end: rolledBack
       waits:
         - at: consent
-          message: '/etcd-3 on host-4.*off: host-3.*NOTHING NEEDS TO BE LOST.*20 revisions, up to 120.*b0 is broken/'
+          message: '/etcd-3 on host-4.*NOTHING NEEDS TO BE LOST.*20 revisions, up to 120.*off: host-3.*b0 is broken/'
       includes: [etcd.restore.stage, snapshot.discard: { hosts: [host-1, host-2, host-4] }]
       never: [service.stop]
 

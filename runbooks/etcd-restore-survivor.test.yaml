@@ -96,7 +96,7 @@ tests:
       end: rolledBack
       waits:
         - at: consent
-          message: '/etcd-2 on host-2.*left for etcd-3.*off: host-3.*10 entries of another log.*The last 3 entries/'
+          message: '/etcd-2 on host-2.*left for etcd-3.*10 entries of another log.*The last 3 entries.*off: host-3/'
       includes:
         - snapshot.discard: { hosts: [host-2], survivor: true }
         - service.enable: { host: host-1 }

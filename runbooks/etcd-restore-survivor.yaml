@@ -85,6 +85,11 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
     name: force a single-member cluster, then add the others back
     if: inputs.identity == "same"
     steps:
+      - id: first # If the policy would ask about stopping the survivor, ask about the whole recovery instead.
+        steps:
+          - { id: expected, uses: recover.question }
+          - call: etcd.ask-recovery
+            with: { question: '${{ steps.expected }}', whenRequired: disruption }
       - id: survivor
         call: etcd.try-survivor
       - set:

@@ -41,12 +41,26 @@ checks:
 steps:
   - phase: Stage the new binaries on every host
     onFailure: fail
-  - if: steps.before.voters == 1
-    call: etcd.ask-outage
-    with:
-      question: >-
-        Switch it to ${{ inputs.version }}
-        now?${{ steps.plan.kind == 'minor' ? ' Only etcd-downgrade can undo this.' : '' }}
+  - id: consent
+    name: upgrade ${{ inputs.cluster }}
+    if: steps.before.voters == 1 || steps.plan.order.size() > 0
+    approve:
+      covers: { harm: '${{ steps.before.voters == 1 ? "outage" : "disruption" }}' }
+      whenRequired: '${{ steps.before.voters == 1 ? "" : "disruption" }}'
+      consequences:
+        - { if: steps.before.voters == 1, kind: problem, text: '${{ inputs.cluster }} has only one member.' }
+        - kind: change
+          text: >-
+            etcd ${{ steps.before.version }} -> ${{ inputs.version }}, restarting
+            ${{ steps.plan.order.map(m, m.name).join(', ') }} in turn.
+        - if: steps.before.voters == 1
+          kind: effect
+          text: It will be unavailable while that member is stopped, usually for a few seconds.
+        - {
+            if: steps.plan.kind == "minor",
+            kind: undo,
+            text: Only etcd-downgrade can undo this once all members run it.,
+          }
   - id: staged
     call: etcd.stage-version
   - id: renew # etcd 3.6 and 3.7 panic on some entries that are newer than the last raft snapshot.
@@ -77,20 +91,19 @@ steps:
         if: >-
           steps.before.voters > 1 && steps.plan.kind == "minor" &&
           member.name == steps.plan.order[steps.plan.order.size() - 1].name
+        name: upgrade the last member
         approve:
           inAdvance: '!inputs.ask'
-          brief: |
-            ${{ member.name }} is the last member of ${{ inputs.cluster }} on ${{ member.version }}.
-            Proposed: upgrade it to ${{ inputs.version }}.
-            No data loss. Only etcd-downgrade can undo this.
-          message: >
-            ${{ member.name }} is the last member of ${{ inputs.cluster }} still running ${{ member.version }}.
-            Upgrade it to ${{ inputs.version }} as well?
-
-
-            ${{ inputs.cluster }} will then be at version ${{ steps.ready.clusterVersion }}, and only etcd-downgrade can
-            undo that. To return the other members to ${{ member.version }} now, reject this request and choose
-            rollback.
+          consequences:
+            - kind: problem
+              text: ${{ member.name }} is the last member of ${{ inputs.cluster }} still running ${{ member.version }}.
+            - { kind: change, text: 'upgrade it to ${{ inputs.version }}.' }
+            - kind: undo
+              text: >-
+                ${{ inputs.cluster }} will then be at version ${{ steps.ready.clusterVersion }}, and only etcd-downgrade
+                can undo that.
+            - kind: note
+              text: To return the other members to ${{ member.version }} now, reject this request and choose rollback.
       - call: etcd.hand-over
       - call: etcd.stop
         with:

@@ -21,7 +21,7 @@ tests:
     inputs: { ask: true }
     decide: [approve: consent]
     expect:
-      waits: [{ at: consent, message: Shrink demo from 5 to 3 voting members }]
+      waits: [{ at: consent, message: shrink demo from 5 to 3 voting members }]
       includes:
         - etcd.member.plan: { change: shrink, members: [], size: 3, even: false }
         - etcd.member.remove: { member: etcd-5, margin: 0 }

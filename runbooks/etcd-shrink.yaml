@@ -56,16 +56,17 @@ checks:
 
 steps:
   - id: consent
+    name: remove the members
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
-      brief: |
-        Proposed: shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} members.
-        No data loss. A removal cannot be undone, but members can be added again.
-      message: |
-        Shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members?
-
-        ${{ steps.plan.text }}
+      consequences:
+        - kind: change
+          text: >-
+            shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members,
+            removing ${{ steps.plan.steps.map(s, s.member).join(', ') }}.
+        - { kind: undo, text: 'A removal cannot be undone, but members can be added again.' }
+      message: ${{ steps.plan.text }}
   - id: shrink
     name: for each change
     forEach: steps.plan.steps

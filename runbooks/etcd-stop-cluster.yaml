@@ -26,9 +26,10 @@ steps:
     approve:
       inAdvance: inputs.approved
       covers: { harm: outage }
-      message: >-
-        **All members of ${{ inputs.cluster }} will be stopped** after a backup. No data will be lost. Use etcd-recover
-        to start them again.
+      consequences:
+        - { kind: change, text: 'back up ${{ inputs.cluster }} and stop it.' }
+        - { kind: effect, text: 'All members of ${{ inputs.cluster }} will be stopped. No data will be lost.' }
+        - { kind: undo, text: Use etcd-recover to start them again. }
   - id: backup
     name: back up the current state
     uses: etcd.backup

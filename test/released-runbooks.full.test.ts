@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals'
 import { catalogue } from '../activities/catalogue.ts'
 import { filesCompiler } from '../cli/files/runbook-files.ts'
 import { loadTests } from '../cli/files/test-files.ts'
+import { everyStep } from '../dsl/program/every-step.ts'
 import { runTest } from '../runbook-tests/run-tests.ts'
 import { quorate } from './support/command.ts'
 
@@ -72,4 +73,21 @@ test.each(testFiles)('the library passes %s of %s', async (name, commit) => {
     )
     expect(result).toEqual({ name: one.name, misses: [] })
   }
+})
+
+test('the questions of the last release keep their paths, which scripts pass to --step', async () => {
+  const questionsIn = async (directory: string) => {
+    const names = readdirSync(released('73336c69/runbooks')).filter((name) => /^[\w-]+\.yaml$/.test(name))
+    const { files } = await filesCompiler({ QUORATE_RUNBOOKS: directory })(
+      names.map((name) => join(directory, name)),
+    )
+    return files.flatMap(({ compiled }) => {
+      if (!compiled.ok) throw new Error(JSON.stringify(compiled.problems))
+      const { name, steps } = compiled.value
+      return everyStep(steps).flatMap(({ kind, key }) => (kind === 'approve' ? `${name} ${key}` : []))
+    })
+  }
+  const former = await questionsIn(released('73336c69/runbooks'))
+  expect(former.length).toBeGreaterThan(40)
+  expect(await questionsIn(library)).toEqual(expect.arrayContaining(former))
 })

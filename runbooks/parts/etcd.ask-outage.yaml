@@ -10,6 +10,7 @@ steps:
     name: accept an outage of ${{ inputs.cluster }} while its only member is down
     approve:
       covers: { harm: outage }
-      message: |
-        ${{ inputs.cluster }} has only one member. It will be unavailable while that member is stopped, usually for a
-        few seconds. ${{ inputs.question }}
+      consequences:
+        - { kind: problem, text: '${{ inputs.cluster }} has only one member.' }
+        - kind: effect
+          text: It will be unavailable while that member is stopped, usually for a few seconds. ${{ inputs.question }}

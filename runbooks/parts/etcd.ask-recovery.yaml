@@ -7,6 +7,7 @@ inputs:
   choice: { type: output, of: recover.choose }
   question: { type: output, of: recover.question }
   approved: { type: boolean, default: false }
+  whenRequired: { type: string, default: '', description: Ask only if the policy requires approval for this impact }
 steps:
   - id: consent
     name: '${{ inputs.choice.planned ? "undo all later writes" : inputs.choice.way == "start" ? "start the members" : "recover from a " + inputs.choice.way }}'
@@ -17,15 +18,9 @@ steps:
         source: ${{ inputs.question.loss.source }}
         revision: ${{ inputs.question.loss.revision }}
         knownRevision: ${{ inputs.question.loss.knownRevision }}
-      brief: ${{ inputs.question.brief }}
-      message: |
-        ${{ inputs.question.problem }}
-
-        **Way: ${{ inputs.choice.way }}.** ${{ inputs.question.action }}
-
-        **Data loss:** ${{ inputs.question.consequences }}
-
-        ${{ inputs.question.evidence }}
+      whenRequired: ${{ inputs.whenRequired }}
+      consequences: ${{ inputs.question.list }}
+      message: ${{ inputs.question.evidence }}
     always:
       - if: outcome in ["aborted", "cancelled"] && inputs.question.paths.size() > 0
         uses: snapshot.discard

@@ -14,18 +14,20 @@ with:
   hosts: ${{ inputs.plan.hosts }}
   point: ${{ vars.point }}
 steps:
-  - set:
-      choice: ${{ inputs.choice }}
-      point: ${{ inputs.choice.point }}
-      refusesLogin: false
+  - id: first # If the policy would ask about the preparation, ask about the whole recovery instead.
+    steps:
+      - set: { choice: '${{ inputs.choice }}', point: '${{ inputs.choice.point }}', refusesLogin: false }
+      - { id: expected, uses: recover.question }
+      - call: etcd.ask-recovery
+        with:
+          question: ${{ steps.expected }}
+          whenRequired: '${{ inputs.choice.way == "survivor" ? "disruption" : "change" }}'
   - id: programs # Install the members' etcd version on spares.
     forEach: inputs.plan.seats.filter(s, s.host in inputs.plan.newPrograms)
     as: node
     steps:
       - uses: etcd.binary.match
-        with:
-          host: ${{ node.host }}
-          from: ${{ node.model }}
+        with: { host: '${{ node.host }}', from: '${{ node.model }}' }
         undo: etcd.binary.restore
   - if: inputs.choice.way == "survivor"
     steps:
@@ -45,8 +47,7 @@ steps:
   - id: changes
     name: apply the changes from the continuous backup
     if: vars.point.changesPath != ""
-    with:
-      path: ${{ steps.fetched.paths[inputs.plan.hosts[0]] }}
+    with: { path: '${{ steps.fetched.paths[inputs.plan.hosts[0]] }}' }
     steps:
       - id: fetched
         uses: snapshot.distribute

@@ -24,10 +24,14 @@ steps:
   - name: choose between conflicting data # The run cannot tell which data is correct.
     if: steps.left.differ != "" && !inputs.choice.named
     approve:
-      brief: 'The survivors have different data. Proposed: use ${{ steps.best.member }}, which has the longest log. Writes that only others have will be lost.'
-      message: >
-        ${{ steps.left.differ }} ${{ steps.best.member }} on ${{ steps.best.host }} has the longest log, so the run will
-        use its data. To use another member's data, reject this request, roll back and run again with `host` set.
+      consequences:
+        - { kind: problem, text: '${{ steps.left.differ }}', brief: The survivors have different data. }
+        - { kind: change, text: 'use ${{ steps.best.member }} on ${{ steps.best.host }}, which has the longest log.' }
+        - { kind: loss, text: writes that only the others have. }
+        - {
+            kind: note,
+            text: "To use another member's data, reject this request, roll back and run again with host set.",
+          }
   - id: tried
     uses: survivor.try
     undo: [{ uses: snapshot.discard, with: { hosts: '${{ [steps.best.host] }}', survivor: true } }]

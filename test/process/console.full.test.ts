@@ -204,7 +204,7 @@ outputs:
 
     const path = new URL(ada.url()).pathname
     const [grace, bob] = [await logIn('grace', path, phone), await logIn('bob', path)]
-    expect(await textOf(grace)).toMatch(/demo has lost quorum.*Proposed: .*Data loss: .*cannot be undone/s)
+    expect(await textOf(grace)).toMatch(/demo has lost quorum.*Proposed: .*Data loss: .*No rollback/s)
     expect((await button(grace, 'Approve').boundingBox())?.y).toBeLessThan(700)
     expect(await textOf(bob)).toContain('does not allow you to answer')
     await expectUsable(grace, 'question-phone')

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
 import { openSqliteStore } from '../../audit/record/sqlite.ts'
 import { readReport } from '../../audit/report/build.ts'
+import { plainText } from '../../chatops/message/message.ts'
+import { questionMessage } from '../../chatops/message/question-message.ts'
 import { readUp } from '../../cli/home.ts'
 import { resolveLocalWorkspace } from '../../cli/stack/local-place.ts'
 import { openConnection, type TemporalConnection } from '../../client/connection.ts'
@@ -26,6 +28,7 @@ import { quorateProcess } from '../support/cli-process.ts'
 import { ageSettings } from '../support/keys.ts'
 import { untilSound } from '../support/membership.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
+import { untilLeaderless } from '../support/recovery.ts'
 import { type ActivityCall, scheduleAsWorker } from '../support/stranger.ts'
 import { until } from '../support/until.ts'
 import {
@@ -443,6 +446,43 @@ test('the engine asks once for a disruption that the runbook does not ask for, a
   await answer(run, 'grace')
   await run.result()
   expect(ofName(await eventsOf(run), 'person.asked')).toHaveLength(1)
+  expect((await reportOf(run))?.troubles).toEqual([])
+})
+
+test('the approver of a reconfiguration sees the admitted request, the old and new setting, and a warning', async () => {
+  const settings = 'settings=quota-backend-bytes=16384'
+  const started = await quorate(
+    'ada',
+    'run',
+    'etcd-reconfigure',
+    '-c',
+    'demo',
+    '-i',
+    settings,
+    '--reason',
+    'CHG-7',
+  )
+  const run = runWithId(world.connection, (await openRuns('etcd-reconfigure'))[0]?.id ?? '')
+  const waiting = await waitingOf(run)
+  const { currentDetails } = await run.handle.query<{ currentDetails: string }>(
+    '__temporal_workflow_metadata',
+  )
+  const { out: shown } = await quorate('grace', 'show', run.id)
+  await until('the notification', () => readFileSync(notices, 'utf8').includes('CHG-7'))
+  const views = [
+    started.out,
+    shown,
+    currentDetails,
+    plainText(questionMessage(waiting, run.id)),
+    readFileSync(notices, 'utf8'),
+  ]
+  for (const view of views)
+    expect(view.replaceAll('\\', '').replaceAll('&gt;', '>')).toMatch(
+      /ada \(verified\) asks to run etcd-reconfigure on demo.*CHG-7.*16384.*2 GiB \(default\) -> 16 KiB.*WARNING: the database already has/s,
+    )
+  expect(shown).toMatch(/read from the audit log.*Next, the run will:.*stop etcd/s)
+  await answer(run, 'grace', 'reject')
+  expect(await failureMessage(run)).toContain('Nothing was changed')
 })
 
 test('a fleet, a schedule and the continuous backup run by inheritance and standing grants', async () => {
@@ -582,6 +622,25 @@ test('a signed alert leads to a recovery whose one approval covers the restores 
   await untilSound({ endpoints: world.endpoints.slice(0, 3) }, 3)
   expect(await withClient(world, (client) => client.count())).toBeGreaterThanOrEqual(100)
   expect((await incident.result()).outputs).toMatchObject({ outcome: 'cured' })
+})
+
+test('a recovery asks once, about the recovery, before it stops the survivor', async () => {
+  for (const host of ['h2', 'h3']) {
+    await world.lab.kill(host)
+    rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+  }
+  await untilLeaderless(world)
+  const inputs = { ...demo, stable: '200ms' }
+  expect((await planRun(as('ada'), { runbook: 'etcd-recover', inputs, by: 'ada' })).approvals).toMatchObject([
+    { harm: { kind: 'data-loss' } },
+  ])
+  const run = await start('ada', 'etcd-recover', inputs)
+  expect((await waitingOf(run)).approval?.brief).toMatch(/lost quorum.*rebuild it from etcd-1.*locks/s)
+  expect(await liveEndpoints(world)).toHaveLength(1)
+  await answer(run, 'grace')
+  await run.result()
+  expect(await withClient(world, (client) => client.count())).toBeGreaterThanOrEqual(100)
+  expect(await reportOf(run)).toMatchObject({ troubles: [], decisions: [{ ask: 1 }] })
 })
 
 test('without rules, an approval in advance counts where the policy accepts it, and an open run is adopted', async () => {

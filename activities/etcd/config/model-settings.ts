@@ -55,7 +55,7 @@ const matching = [
 const inherited = [quota, 'snapshot-count', 'auth-token', 'feature-gates']
 
 /** 0 selects the default, and a negative value disables the quota. Source: etcd 3.6, server/storage/quota.go. */
-function quotaOf(settings: SettingValues): number {
+export function quotaOf(settings: SettingValues): number {
   const bytes = Number(settings.get(quota) ?? 0)
   return bytes < 0 ? Infinity : bytes === 0 ? 2 * 2 ** 30 : bytes
 }

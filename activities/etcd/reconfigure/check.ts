@@ -5,6 +5,8 @@ import { leaderLast, ordered } from '../upgrade/upgrade-check.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
 import { allowingFlags, whyNotAllowed } from './allowed-names.ts'
+import { consequence, consequenceList } from '../../common/consequence-schema.ts'
+import { consequencesOfSettings, quotaBelowSize } from './consequences.ts'
 import { readChanges } from './changes.ts'
 import { checkNewCertificates, readPresentTls } from './new-certificates.ts'
 import { readTls } from './new-files.ts'
@@ -17,7 +19,7 @@ import { inspectMembers } from '../upgrade/members-now.ts'
 export const reconfigureCheck = defineAction({
   name: 'etcd.reconfigure.check',
   title: 'check the new settings or certificates',
-  doc: "Checks new settings and certificates on every host. etcd must accept each setting, and Quorate must be able to write it to the configuration. The running member must match its configuration files. Each new certificate must match its key and be valid for the host's address. All members and Quorate must trust each other throughout the rolling change. Reports each problem. Changes nothing.",
+  doc: "Checks new settings and certificates on every host. etcd must accept each setting, and Quorate must be able to write it to the configuration. The running member must match its configuration files. Each new certificate must match its key and be valid for the host's address. All members and Quorate must trust each other throughout the rolling change. Reports each problem, and warns about settings that would hurt this cluster. Changes nothing.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -37,21 +39,34 @@ export const reconfigureCheck = defineAction({
     settings: z.record(z.string(), z.string()).describe('The settings, keyed by flag; "" removes a setting'),
     problems: z.array(z.string()).describe('The problems, one sentence each'),
     warnings: z.array(z.string()).describe('Warnings to review before approving'),
+    consequences: consequenceList,
+    stopsWrites: z.boolean().describe('True if the database already exceeds the new quota'),
     order: z
       .array(ordered)
       .describe('All members in the order in which to change them, with the leader last'),
   }),
   example: { cluster: 'demo', settings: ['auto-compaction-mode=periodic', 'auto-compaction-retention=8h'] },
+  complete: (given) => ({ consequences: [], stopsWrites: false, ...given }),
   timeoutMs: 120_000,
   run: async ({ cluster: name, settings: texts, certificates }, context) => {
     const { settings, problems } = readChanges(texts)
     const hosts = memberHosts(name, context)
-    const [refused, tls, seen] = await Promise.all([
+    const [refused, tls, seen, current] = await Promise.all([
       Promise.all(hosts.map((host) => settingProblems(host, settings))),
       checkNewCertificates(hosts, certificates, () => settings),
       inspectMembers(context, name),
+      Promise.all(hosts.map(({ remote, layout }) => readSettings(remote, layout).catch(() => undefined))),
     ])
     const empty = texts.length === 0 && certificates === ''
+    const consequences = [
+      ...consequencesOfSettings({ changes: settings, current, databaseBytes: seen.dbSizeBytes }),
+      ...consequence(
+        'change',
+        'certificates',
+        certificates !== '' && `install the certificates from ${certificates}.`,
+      ),
+      ...tls.warnings.flatMap((warning) => consequence('warning', '', warning)),
+    ]
     return {
       settings,
       problems: problemsOf(
@@ -60,7 +75,9 @@ export const reconfigureCheck = defineAction({
         refused,
         tls.problems,
       ),
-      warnings: [...tls.warnings],
+      warnings: consequences.flatMap(({ kind, text }) => (kind === 'warning' ? text : [])),
+      consequences,
+      stopsWrites: consequences.some(({ code }) => code === quotaBelowSize),
       order: leaderLast(seen),
     }
   },

@@ -1,4 +1,6 @@
 import { expect, test } from '@jest/globals'
+import { codesOf, consequencesIn } from '../../../dsl/program/consequence.ts'
+import { fc } from '../../../test/support/properties.ts'
 import type { Values } from '../../../dsl/util/json.ts'
 import { revivedLeases } from '../../../views/recovery.ts'
 import { fieldsOf } from '../../common/given.ts'
@@ -79,17 +81,64 @@ test.each<[string, Values, Values, Values]>([
 test('the question says what is wrong, what will be done, what is lost, and then the evidence', () => {
   const asked = { acknowledgeUnreachable: ['h2'], survey: { unreachable: ['h2'] } }
   expect(question(asked, { sent, snapshot })).toMatchObject({
-    problem: 'demo has lost quorum. No member has a leader.',
-    action: [
-      'Restore all members from h9:/b1, revision 100, taken at noon.',
-      'The old members will be fenced, and the cluster will get a new ID. The members will be etcd-1 on h1.',
-      'Hosts that you confirm are off: h2.',
+    brief: [
+      'demo has lost quorum.',
+      'Proposed: restore a backup.',
+      'Data loss: all writes since the backup (age unknown).',
+      'You confirm that h2 stays off.',
+      'Released locks and leases can return.',
+      'No rollback, but the old data is kept.',
+      '3 more in the details.',
     ].join('\n'),
+    problem: 'demo has lost quorum. No member has a leader.',
+    action: expect.stringMatching(
+      /^Restore all members from h9:\/b1, revision 100, .*on h1\..*\n.*off: h2\.$/,
+    ),
     consequences: expect.stringMatching(
-      /^After revision 100: 20 revisions, up to 120\.\n.*h2 should come back.*cannot be undone/s,
+      /^After revision 100: 20 revisions, up to 120\.\n.*h2 should come back/s,
     ),
     evidence: 'h1 (etcd-1): etcd stopped.',
   })
+})
+
+test('a restore to a time says how to undo it', () => {
+  expect(question({ point, survey: { lost: false } }, { sent: withChanges, snapshot })['brief']).toContain(
+    'To undo it',
+  )
+})
+
+test('what is unknown is never shown as 0 or as no loss, and preparing adds only warnings', () => {
+  const way = fc.constantFrom('survivor', 'snapshot')
+  fc.assert(
+    fc.property(
+      way,
+      fc.constantFrom(0, 100),
+      fc.boolean(),
+      fc.boolean(),
+      (way, revision, hashed, refusesLogin) => {
+        const unknown = {
+          whyRevisionUnknown: 'h2 is off.',
+          whyIndexUnknown: 'h2 is off.',
+          survivor: { ...survey.survivor, revision },
+          snapshot: { ...survey.snapshot, revision },
+        }
+        const before = question({ way, survey: unknown })
+        const after = question(
+          { way, survey: unknown },
+          { sent: { ...sent, hashed }, snapshot, refusesLogin },
+        )
+        expect(before['loss']).toMatchObject({ revision: revision || -1, knownRevision: -1 })
+        for (const { list, brief } of [before, after])
+          expect(JSON.stringify([list, brief])).not.toMatch(/revision 0|loss: none|No acknowledged writes/)
+        const codes = codesOf(consequencesIn(before['list'] ?? []))
+        const added = consequencesIn(after['list'] ?? []).filter(({ code = '' }) => !codes.includes(code))
+        expect(added.map(({ code }) => code)).toEqual([
+          ...(hashed ? [] : ['no-hash']),
+          ...(refusesLogin ? ['password-differs'] : []),
+        ])
+      },
+    ),
+  )
 })
 
 test.each([

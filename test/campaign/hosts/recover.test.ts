@@ -52,7 +52,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       await untilLeaderless(world)
       const run = await recover()
       const question = await approve(run)
-      expect(question).toMatch(/Start etcd on h1, h3 .*Data loss:\*\* None\./s)
+      expect(question).toMatch(/start etcd on h1, h3 .*Data loss: none\./s)
       expect(question).toMatch(/Recovery from a survivor \(.*\) loses:/)
       expect(question).toMatch(/Recovery from a snapshot is not possible: No valid backup was found/)
       const { outputs } = await run.result()

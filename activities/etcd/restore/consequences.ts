@@ -1,0 +1,206 @@
+import { listed } from '../../../dsl/util/near.ts'
+import { ledUntil, revivedLeases } from '../../../views/recovery.ts'
+import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
+import type { RecoveryFigures, RecoveryQuestion } from './figures.ts'
+
+/** Lists what an approver must know about a recovery. The wording is matched by tests of released runbooks. */
+export function consequencesOfRecovery(
+  asked: RecoveryQuestion,
+  figures: RecoveryFigures,
+): FoundConsequence[] {
+  const { cluster, way, survey, acknowledgeUnreachable: off } = asked.choice
+  const state = !survey.lost
+    ? 'is healthy'
+    : survey.verdict === 'yes'
+      ? 'has lost quorum'
+      : 'has no reachable quorum'
+  const problem = survey.lost
+    ? `${cluster} ${state}. ${survey.summary.split('\n')[0]}`
+    : `${cluster} is healthy, but will be rolled back to an earlier state.`
+  return [
+    ...consequence('problem', 'state', problem, `${cluster} ${state}.`),
+    ...(way === 'start' ? ofStart(asked) : ofRestore(asked, figures)),
+    ...consequence(
+      'confirmation',
+      'hosts-stay-off',
+      off.length > 0 && `Hosts that you confirm are off: ${off.join(', ')}.`,
+      `You confirm that ${listed(off, 3)} ${off.length === 1 ? 'stays' : 'stay'} off.`,
+    ),
+  ]
+}
+
+function ofStart({ choice: { startable, survey } }: RecoveryQuestion): FoundConsequence[] {
+  const change = `start etcd on ${startable.join(', ')} with the existing data. Way: start.`
+  const isUnfinished = survey.recommend === 'start' && survey.decision === 'quorum-restore-unfinished'
+  return [
+    ...consequence('change', 'start', change, `start etcd on ${listed(startable, 3)}.`),
+    ...(isUnfinished
+      ? consequence(
+          'loss',
+          'lost-writes',
+          survey.because,
+          'whatever an unfinished restore did not bring back.',
+        )
+      : consequence(
+          'loss',
+          'lost-writes',
+          survey.decision === 'quorum-members-stopped' ? 'none.' : 'none expected.',
+        )),
+  ]
+}
+
+function ofRestore(asked: RecoveryQuestion, figures: RecoveryFigures): FoundConsequence[] {
+  const { way, survey, planned, path } = asked.choice
+  const isRead = way === 'survivor' ? path !== '' : asked.sent !== undefined
+  const lost = isRead
+    ? figures.lost || 'No acknowledged writes will be lost.'
+    : survey[way === 'survivor' ? way : 'snapshot'].loses || 'unknown until the data has been read.'
+  return [
+    ...consequence('change', way, `${changeOf(asked, figures)} Way: ${way}.`, proposalOf(asked, figures)),
+    ...warningsOf(asked, figures),
+    ...consequence('loss', 'lost-writes', lost, `${lossOf(asked, figures)}.`),
+    ...effectsOf(asked),
+    ...(planned && !survey.lost
+      ? consequence(
+          'undo',
+          'undo-by-backup',
+          'The current state will be backed up first. To undo the restore, restore to just before the cluster stopped.',
+          'To undo it, restore again.',
+        )
+      : consequence(
+          'undo',
+          'no-rollback',
+          'There is no rollback once the restored cluster serves requests. The old data is kept on the hosts.',
+          'No rollback, but the old data is kept.',
+        )),
+    ...notesOf(asked, isRead),
+  ]
+}
+
+function changeOf({ choice, plan }: RecoveryQuestion, { loss, point, takenAt }: RecoveryFigures): string {
+  const { way, member, host, path, keys, identity } = choice
+  const held = path === '' ? `revision ${loss.revision} or later` : `revision ${loss.revision}, ${keys} keys`
+  const revision = loss.revision < 0 ? 'an unknown revision' : `revision ${loss.revision}`
+  const source =
+    way === 'survivor'
+      ? `rebuild the cluster from the data of ${member} on ${host}${loss.revision > 0 ? ` (${held})` : ''}.`
+      : `restore all members from ${loss.source}${point.path ? `. ${point.text}` : `, ${revision}, taken at ${takenAt}.`}`
+  return `${source} The old members ${way === 'survivor' && path !== '' ? 'are stopped and' : 'will be'} fenced, and the cluster ${identity === 'same' ? 'will keep its' : 'will get a new'} ID. The members will be ${plan.outlook}`
+}
+
+function proposalOf(
+  { choice: { way, member, survey } }: RecoveryQuestion,
+  { point }: RecoveryFigures,
+): string {
+  if (way === 'survivor') return `rebuild it from ${member}.`
+  return survey.lost ? 'restore a backup.' : `stop it and restore revision ${point.revision}.`
+}
+
+function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning }: RecoveryFigures) {
+  const { way, survey, planned, planes } = choice
+  const runbook = planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
+  return [
+    ...consequence('warning', 'foreign-backup', warning, "maybe another cluster's backup."),
+    ...consequence(
+      'warning',
+      'needless-restore',
+      !planned &&
+        survey.needless !== '' &&
+        `NOTHING NEEDS TO BE LOST if starting the members is enough. ${survey.because}`,
+      'starting the members may be enough.',
+    ),
+    ...consequence(
+      'warning',
+      'newer-survivor',
+      way === 'snapshot' &&
+        !planned &&
+        survey.recommend === 'survivor' &&
+        `The data on ${survey.survivor.host} may be newer than this snapshot. To use it, reject and run ${runbook} with way=survivor.`,
+      'a survivor may have newer data.',
+    ),
+    ...consequence(
+      'warning',
+      'no-hash',
+      sent?.hashed === false && 'The snapshot has no hash, so damage to it cannot be ruled out.',
+      'the snapshot has no hash.',
+    ),
+    ...consequence(
+      'warning',
+      'password-differs',
+      refusesLogin &&
+        'THIS SNAPSHOT REJECTS THE PASSWORD IN THE INVENTORY. Approve only if you have the password that was valid when it was taken, and update the inventory when the members start.',
+      'the password differs.',
+    ),
+  ]
+}
+
+function lossOf(
+  { choice: { way, host, survey }, sent }: RecoveryQuestion,
+  { lostRevisions, point, takenAt }: RecoveryFigures,
+): string {
+  if (way === 'survivor') {
+    if (lostRevisions === 0 && !survey.lossByHost[host]?.dropped) return 'none'
+    const ledMs = ledUntil(Date.parse(survey.hosts.find((one) => one.host === host)?.leaderLostAt ?? ''))
+    return ledMs > 0
+      ? `possibly writes after ${utcOf(new Date(ledMs).toISOString())}`
+      : 'writes that only other members had'
+  }
+  if (sent && lostRevisions === 0) return 'none'
+  const wholeUntil = utcOf(point.wholeUntil || point.takenAt || takenAt)
+  return wholeUntil ? `any writes after ${wholeUntil}` : 'all writes since the backup (age unknown)'
+}
+
+const utcOf = (time: string): string =>
+  /^\d{4}-/.test(time) ? `${time.slice(0, 19).replace('T', ' ')} UTC` : ''
+
+const effectsOf = ({ choice: { survey, planes }, plan }: RecoveryQuestion): FoundConsequence[] => [
+  ...consequence('effect', 'revived-leases', revivedLeases, 'Released locks and leases can return.'),
+  ...consequence(
+    'effect',
+    'outage',
+    !survey.lost && 'All members will stop, and the cluster will be unavailable until they are restored.',
+    'The cluster is down meanwhile.',
+  ),
+  ...consequence(
+    'effect',
+    'control-plane-stops',
+    planes.length > 0 &&
+      `The Kubernetes control plane stops on ${planes.join(', ')} until etcd is back. Pods keep running, but failed pods will not be replaced.`,
+    'Kubernetes is stopped meanwhile.',
+  ),
+  ...consequence(
+    'note',
+    'no-api-server',
+    planes.length > 0 &&
+      plan.hosts.some((host) => !planes.includes(host)) &&
+      `No API server runs on ${plan.hosts.filter((host) => !planes.includes(host)).join(', ')}.`,
+  ),
+]
+
+function notesOf({ choice, plan, sent }: RecoveryQuestion, isRead: boolean): FoundConsequence[] {
+  const { way, survey, planned, planes, named, host, path } = choice
+  const isSnapshot = way === 'snapshot'
+  const hasRivals = survey.hosts.some((one) => one.host !== host && one.member !== '' && one.data === 'there')
+  const notes = {
+    'newer-data-wins':
+      !isSnapshot &&
+      !named &&
+      path === '' &&
+      hasRivals &&
+      'If another member turns out to have newer data once all members have stopped, that data will be used instead.',
+    'no-backup-first':
+      planned && survey.lost && 'The cluster has lost quorum, so its current state cannot be backed up.',
+    'snapshot-unknown': isSnapshot && (sent?.unknown ?? plan.snapshotUnknown).join('\n'),
+    'backups-rejected': isSnapshot && isRead && !named && !planned && survey.rejected.join('\n'),
+    'users-replaced':
+      isSnapshot && 'Any etcd users, roles and passwords will be replaced by those in the snapshot.',
+    'stale-clients':
+      planes.length > 0
+        ? 'Objects deleted after the restore point will reappear, and kubelets will terminate pods created after it. The run lists both.'
+        : 'Restart all clients that watch the cluster afterwards.',
+    'returning-hosts':
+      survey.unreachable.length > 0 &&
+      `If ${survey.unreachable.join(', ')} should come back, run etcd-fence-returned: an old member serves stale data, and a majority of old members accepts writes.`,
+  }
+  return Object.entries(notes).flatMap(([code, text]) => consequence('note', code, text))
+}

@@ -1,0 +1,112 @@
+import { z } from 'zod'
+import { fieldsFrom } from '../../engine/action/pure-action.ts'
+import { ownershipWarning } from '../backup/timeline.ts'
+import type { BackupView } from '../backup/view.ts'
+import { restorePoint } from '../changes/point.ts'
+import { recoveryChoice, recoveryRequest } from './choice.ts'
+import { placement } from './plan.ts'
+import { distributed } from './snapshot-distribute.ts'
+import { verified } from './snapshot-verify.ts'
+
+/** Computes what a recovery keeps and loses. */
+
+export const recoveryQuestion = z.strictObject({
+  cluster: recoveryRequest.cluster,
+  choice: recoveryChoice.describe('The output of recover.choose or recover.survivor'),
+  plan: fieldsFrom(placement, 'hosts', 'outlook', 'snapshotUnknown').describe('The output of recover.plan'),
+  sent: distributed
+    .optional()
+    .describe('The output of snapshot.distribute, once the snapshot is on the hosts'),
+  snapshot: verified.optional().describe('The output of snapshot.verify for that snapshot'),
+  point: restorePoint.optional().describe('The restore point reached by applying the changes'),
+  refusesLogin: z.boolean().default(false).describe('From changes.apply'),
+})
+
+export type RecoveryQuestion = z.output<typeof recoveryQuestion>
+export type RecoveryFigures = ReturnType<typeof figuresOf>
+
+export function figuresOf({ choice, sent, snapshot, point = choice.point }: RecoveryQuestion) {
+  const { survey, way, host, path, bump } = choice
+  const manifest = [...survey.backups, ...(sent?.backups ?? [])].find((one) => one.sha256 === sent?.sha256)
+  const within = snapshot?.revision ?? choice.revision
+  // After changes are applied to a snapshot, its own revision is lower than the cluster revision that it represents.
+  const revision = way === 'survivor' ? choice.revision : (sent?.backups[0]?.revision ?? within)
+  const isRead = snapshot !== undefined || (way === 'survivor' && path !== '')
+  const isKnown = survey.whyRevisionUnknown === '' && !choice.planned
+  const source = way === 'survivor' ? host : point.path ? `${point.host}:${point.path}` : `${host}:${path}`
+  const keys = choice.keys >= 0 ? choice.keys : (manifest?.keys ?? -1)
+  // etcdutl counts one key too many if an earlier restore bumped the revision, because that adds an entry without a key
+  // (`unsafeBumpBucketsRevision` in etcdutl/snapshot/v3_snapshot.go, 3.6.16). A manifest's count is exact.
+  const counted = snapshot?.storageVersion ? [snapshot.totalKey, snapshot.totalKey - 1] : []
+  const highest = Math.max(survey.knownRevision, survey.knownIndex, choice.since.revision, revision)
+  const bumpBy = bump === 0 ? 0 : Math.max(bump, 2 * (highest - within))
+  const origin = originOf(choice, point, manifest)
+  const warning = origin ? ownershipWarning(choice.cluster, origin) : ''
+  return {
+    branch: { replaces: survey.timeline, parent: origin?.timeline ?? '', revision },
+    warning,
+    ...lostWrites(choice, revision, keys, manifest?.clusterId),
+    loss: {
+      source,
+      revision: isRead || revision > 0 ? revision : -1,
+      knownRevision: isKnown ? survey.knownRevision : -1,
+    },
+    asChosen: warning === '' && sent?.hashed !== false && point.revision >= choice.point.revision,
+    takenAt: manifest?.takenAt ?? ((!choice.named && survey.snapshot.at) || 'an unknown time'),
+    point,
+    paths: sent?.paths ?? {},
+    revision: within,
+    bumpBy,
+    raised: within + bumpBy,
+    keys: keys >= 0 ? [keys] : counted,
+  }
+}
+
+type Origin = Pick<BackupView, 'clusterId' | 'timeline' | 'ownership'>
+
+/** Returns the origin of the restored data; undefined for a snapshot without a manifest. */
+function originOf(
+  { survey, way, host, path }: RecoveryQuestion['choice'],
+  point: RecoveryQuestion['choice']['point'],
+  sent?: Origin,
+): Origin | undefined {
+  if (way !== 'snapshot') return { clusterId: survey.clusterId, timeline: survey.timeline, ownership: 'own' }
+  if (point.path !== '') return point
+  const found = survey.backups.find((one) => one.host === host && one.path === path) ?? sent
+  // A file supplied by an operator is not in the survey's list of backups.
+  const isForeign =
+    found?.ownership === 'own' && survey.lineage.length > 0 && !survey.lineage.includes(found.clusterId)
+  return isForeign ? { ...found, ownership: 'other' } : found
+}
+
+function lostWrites(choice: RecoveryQuestion['choice'], revision: number, keys: number, backupOf = '') {
+  const { survey, since } = choice
+  const { knownRevision, clusterId } = survey
+  if (choice.way === 'survivor') {
+    const { text: writes = '', entries = -1, dropped = 0 } = survey.lossByHost[choice.host] ?? {}
+    return { lost: entries === 0 && dropped === 0 ? '' : `Later writes: ${writes}`, lostRevisions: entries }
+  }
+  if (choice.planned && since.revision < 0)
+    return {
+      lost: 'every later write. They cannot be counted because no member serves this cluster ID.',
+      lostRevisions: -1,
+    }
+  if (choice.planned) {
+    const deleted = keys < 0 ? 'all' : Math.max(0, keys - since.older)
+    const written = since.names.length === 0 ? '' : ` Written since: ${since.names.join(', ')}.`
+    const lost = `${since.revision - revision} revisions so far, plus any written before the cluster stops. ${since.created} keys created since then will be removed, ${since.changed} will revert to their earlier value, and ${deleted} deleted keys will be restored.${written}`
+    return { lost, lostRevisions: -1 }
+  }
+  const isForeign = backupOf !== '' && clusterId !== '' && backupOf !== clusterId
+  const why = isForeign
+    ? 'The backup and the data directories have different cluster IDs.'
+    : survey.whyRevisionUnknown
+  const [behind, after] = [Math.max(0, knownRevision - revision), `After revision ${revision}:`]
+  if (why === '')
+    return {
+      lost: behind === 0 ? '' : `${after} ${behind} revisions, up to ${knownRevision}.`,
+      lostRevisions: behind,
+    }
+  const atLeast = behind === 0 ? '' : `, at least ${behind} revisions up to ${knownRevision}`
+  return { lost: `${after} an unknown number of revisions${atLeast}. ${why}`, lostRevisions: -1 }
+}
