@@ -41,6 +41,9 @@ export function testSeries(procedure: Procedure): void {
   })
 }
 
+/** The most runs that may reach none of the pending cuts. */
+const MAX_MISSES = 6
+
 /**
  * Records a clean run, then repeats it on new hosts with a power cut at each change, and once with all hosts cut.
  * Returns a line for each cut that failed. CONTRIBUTING.md describes the variables.
@@ -51,11 +54,14 @@ async function runSeries(procedure: Procedure): Promise<readonly string[]> {
   const cuts = cutsOf(procedure, clean.changes)
   const failed: string[] = []
   let pending = cuts.filter((_, index) => isSelected(index + 1))
+  let misses = 0
   for (let run = 1; pending.length > 0; run++) {
     const beganMs = Date.now()
     // Short cuts come first, because a rollback ends a run before it reaches further cuts.
     const next = pending.some(({ isLong }) => !isLong) ? pending.filter(({ isLong }) => !isLong) : pending
     const { made, harm, ending, state, failures } = await play(procedure, next)
+    // Some changes depend on timing. For example, the source of a backup depends on which member is the leader.
+    if (made.length === 0 && harm === undefined && ++misses < MAX_MISSES) continue
     const differing =
       harm === undefined ? unexplained(state, ending === 'done' ? clean.state : undefined) : []
     const why =
