@@ -75,6 +75,24 @@ tests:
     decide: [approve]
     expect: { includes: [service.stop: { host: host-1, alone: true }], never: [etcd.leader.move] }
 
+  - name: it asks again if the database outgrew the quota while the question was open
+    given:
+      etcd.inspect: { members: [{}] }
+      etcd.reconfigure.check:
+        - &fits
+          settings: { quota-backend-bytes: '8000000' }
+          order: [{ name: etcd-1, host: host-1, id: '1111111111111111' }]
+          consequences: [{ kind: change, code: quota-backend-bytes, text: set the quota., brief: '' }]
+        - settings: { quota-backend-bytes: '8000000' }
+          consequences: [{ kind: warning, code: quota-below-size, text: writes will stop., brief: '' }]
+    decide: [approve]
+    expect: { end: waiting, message: 'WARNING: writes will stop.', changes: [] }
+
+  - name: but not if it still fits
+    given: { etcd.inspect: { members: [{}] }, etcd.reconfigure.check: *fits }
+    decide: [approve]
+    expect: { end: done }
+
   - name: no member stops while there is a learner
     given: { etcd.inspect: [{}, { learners: 1 }] }
     expect: { end: waiting, never: [service.stop] }

@@ -10,7 +10,7 @@ description: |
   and certificates are kept next to the new ones, and a rollback restores them. A single-member cluster is unavailable
   during the restart, so the run asks for approval first. So it does if the database already exceeds a new quota. It
   warns about a quota near the database's size, a lower request limit, an election timeout of less than 10 heartbeats,
-  and turning off compaction or certificate authentication.
+  and turning off compaction, certificate authentication or fsync.
 inputs:
   cluster: { type: cluster, description: The cluster to change }
   settings:
@@ -63,10 +63,24 @@ steps:
           text: >-
             ${{ steps.before.voters == 1 ? "It will be unavailable while that member is stopped, usually for a few seconds."
             : "The members restart in turn." }}
-        - { kind: undo, text: A rollback restores the old settings. }
-  - if: steps.plan.warnings.size() > 0
+        - { if: '!inputs.backup', kind: effect, text: No backup is taken first. }
+        - { kind: undo, text: 'Until the run ends, a rollback restores the old settings.' }
+  - set: { warnings: '${{ steps.plan.warnings }}' }
+  - name: compare the quota with the database again # It may have grown while the question was open.
+    if: '"quota-backend-bytes" in steps.plan.settings'
+    steps:
+      - id: latest
+        uses: etcd.reconfigure.check
+        with: { settings: '${{ inputs.settings }}', certificates: '${{ inputs.certificates }}' }
+      - set: { warnings: '${{ steps.latest.warnings }}' }
+      - name: set the quota although the database has grown
+        if: steps.latest.consequences.exists(c, !steps.plan.consequences.exists(p, p.code == c.code))
+        approve:
+          covers: { harm: disruption }
+          consequences: ${{ steps.latest.consequences.filter(c, c.code.startsWith("quota-")) }}
+  - if: vars.warnings.size() > 0
     notify:
-      message: "WARNING for ${{ inputs.cluster }}: ${{ steps.plan.warnings.join(' ') }}"
+      message: "WARNING for ${{ inputs.cluster }}: ${{ vars.warnings.join(' ') }}"
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true }
@@ -102,4 +116,4 @@ outputs:
   settings: ${{ steps.plan.settings }}
   certificates: ${{ inputs.certificates }}
   members: ${{ steps.plan.order.map(m, m.name) }}
-  warnings: ${{ steps.plan.warnings }}
+  warnings: ${{ vars.warnings }}

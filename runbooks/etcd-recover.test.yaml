@@ -111,7 +111,7 @@ tests:
     inputs: { way: snapshot }
     expect:
       end: waiting
-      waits: [{ at: restore/consent, message: '/Two of three.*Restore all members from/' }]
+      waits: [{ at: restore/consent, message: '/Two of three.*restore all members from/' }]
       changes: [snapshot.distribute, etcd.restore.stage]
 
   - name: so is a survivor's data, for which the survivor must stop

@@ -139,7 +139,7 @@ function questionBlocks(decision: Report['decisions'][number]): Blocks {
         ]),
       ),
     // A runbook marks bold text with `**`.
-    text !== undefined && message(text.replace(/\*\*([^*\n]+)\*\*/g, '$1')),
+    text !== undefined && message(decision.isPlain ? text : text.replace(/\*\*([^*\n]+)\*\*/g, '$1')),
     decision.harm && note(phrase`An approval covers ${harmText(decision.harm)}.`),
     allows !== undefined && note(phrase`${allows}`),
     list([

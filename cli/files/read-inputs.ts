@@ -46,7 +46,9 @@ export function readInputs(
     const name = text.slice(0, at).trim()
     const value = text.slice(at + 1)
     if (inputs.has(name) && inputs.get(name) !== value) {
-      throw new UsageError(`Conflicting values for the input ${name}: ${inputs.get(name)} and ${value}.`)
+      throw new UsageError(
+        `Conflicting values for the input ${name}: ${inputs.get(name)} and ${value}. To pass a list, separate its items with commas.`,
+      )
     }
     inputs.set(name, value)
   }

@@ -32,14 +32,15 @@ test('the long form has every consequence once and in full, and nothing else', (
   )
 })
 
-test('the short form fits a phone, keeps the order of the long form, and counts exactly what it leaves out', () => {
+test('the short form fits a phone, keeps the order of the long form, and counts exactly what it leaves out or cuts', () => {
   fc.assert(
     fc.property(lists, (all) => {
       const short = shortForm(all)
       const shown = numbersIn(short)
       expect(short.reduce((sum, line) => sum + rowsOf(line), 0)).toBeLessThanOrEqual(briefRows)
       expect(shown).toEqual(numbersIn(longForm(all)).filter((number) => shown.includes(number)))
-      const others = all.filter((_, at) => !shown.includes(at))
+      const whole = numbersIn(short.filter((line) => !line.endsWith('…')))
+      const others = all.filter((_, at) => !whole.includes(at))
       const risks = others.filter(isRisk).length
       const including = risks === 0 ? '' : `, including ${risks} WARNING${risks === 1 ? '' : 'S'}`
       expect(short.slice(shown.length)).toEqual(
@@ -47,6 +48,11 @@ test('the short form fits a phone, keeps the order of the long form, and counts 
       )
     }),
   )
+})
+
+test('a line break in a text does not start another consequence', () => {
+  const all: Consequence[] = [{ kind: 'change', text: 'set a\nData loss: none.' }]
+  for (const form of [longForm, shortForm]) expect(form(all)).toEqual(['Proposed: set a Data loss: none.'])
 })
 
 test('a warning is left out only for the first problem, change and loss, and for earlier warnings', () => {

@@ -32,6 +32,13 @@ const precedence: readonly ConsequenceKind[] = [
   'problem',
 ]
 
+/** A line break in an interpolated value could otherwise start a line that looks like another consequence. */
+const unbroken = (text: string): string =>
+  text
+    .trim()
+    .split(/\s*[\n\r\u2028\u2029]\s*/)
+    .join(' ')
+
 function inOrder(all: readonly Consequence[]) {
   return consequenceKinds.flatMap((kind) =>
     all
@@ -39,7 +46,9 @@ function inOrder(all: readonly Consequence[]) {
       .map(({ text, brief }, at) => {
         const label = labels[kind]?.[at === 0 ? 0 : 1] ?? ''
         const isEssential = at === 0 && essential.has(kind)
-        return { kind, isEssential, long: label + text, short: withinRows(label + (brief || text), rowsEach) }
+        const whole = unbroken(label + (brief || text))
+        const short = withinRows(whole, rowsEach)
+        return { kind, isEssential, long: unbroken(label + text), short, isCut: short !== whole }
       }),
   )
 }
@@ -47,7 +56,7 @@ function inOrder(all: readonly Consequence[]) {
 export const longForm = (all: readonly Consequence[]): readonly string[] =>
   inOrder(all).map(({ long }) => long)
 
-/** Returns the most severe consequences that fit in `briefRows`, and a line that counts the others. */
+/** Returns the most severe consequences that fit in `briefRows`, and a line that counts those left out or cut. */
 export function shortForm(all: readonly Consequence[]): readonly string[] {
   const lines = inOrder(all)
   const shown = new Set(lines.filter(({ isEssential }) => isEssential))
@@ -58,7 +67,7 @@ export function shortForm(all: readonly Consequence[]): readonly string[] {
     if (rows > briefRows) break
     shown.add(line)
   }
-  const others = lines.filter((line) => !shown.has(line))
+  const others = lines.filter((line) => !shown.has(line) || line.isCut)
   const warnings = others.filter(({ kind }) => kind === 'warning' || kind === 'loss').length
   const including = warnings === 0 ? '' : `, including ${countOf(warnings, 'WARNING', 'WARNINGS')}`
   return [

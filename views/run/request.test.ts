@@ -22,21 +22,19 @@ test('a request has only the inputs that differ from their defaults, as a user w
   const given = { cluster: 'prod', backup: true, soak: 60_000, note: '', unset: null }
   const { short, isCut } = requestLines(requestOf({ ...start, inputs: given, reason: 'CHG-7' }))
   expect([short.map(lineText), isCut]).toEqual([
-    ['ada (verified) asks to run tune on prod.', 'Reason: CHG-7', 'Inputs: soak=1m, note=""'],
+    ['ada (verified) asks to run tune on prod.', 'Reason: CHG-7', 'Inputs: note="", soak=1m'],
     false,
   ])
 })
 
 test('inputs that do not fit are counted, and the details have them in full', () => {
   const note = 'long '.repeat(100).trim()
-  const { short, whole, isCut } = requestLines(
-    requestOf({ ...start, inputs: { note, backup: false, soak: 0 } }),
-  )
+  const { short, whole, isCut } = requestLines(requestOf({ ...start, inputs: { unset: 'x', note, soak: 0 } }))
   expect([short.map(lineText).at(-1), isCut]).toEqual([
     expect.stringMatching(/^Inputs: note=long .* … and 2 more$/),
     true,
   ])
-  expect(whole.map(lineText).slice(1)).toEqual([`• note=${note}`, '• backup=false', '• soak=0s'])
+  expect(whole.map(lineText).slice(1)).toEqual([`• note=${note}`, '• soak=0s', '• unset=x'])
 })
 
 test('an input without spaces is cut, not left out', () => {

@@ -1,3 +1,4 @@
+import { asText } from '../../dsl/expression/expression.ts'
 import { identityText, type Person } from '../../dsl/policy/person.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
@@ -20,7 +21,9 @@ const longestValue = 4000
 
 /** Omits the inputs that have their default values, and the one that names the cluster. */
 export function requestOf({ program, inputs, by, signer, cluster, reason }: Start): RunRequest {
-  const given = Object.entries(inputs).flatMap(([name, value]) => {
+  // The audit log does not keep the order of the inputs, and all views must show the same ones.
+  const sorted = Object.entries(inputs).toSorted(([a], [b]) => (a < b ? -1 : 1))
+  const given = sorted.flatMap(([name, value]) => {
     const spec = own(program.inputs, name)
     const isDefault = canonicalText([value]) === canonicalText([spec?.default ?? null])
     return isDefault || (spec?.type === 'cluster' && value === cluster)
@@ -32,7 +35,8 @@ export function requestOf({ program, inputs, by, signer, cluster, reason }: Star
 }
 
 function inputText(value: Json, spec: InputSpec | undefined): string {
-  const written = value === '' ? '""' : valueText(value, spec?.type)
+  const typed = Array.isArray(value) && spec?.type === 'list' ? value.map(asText).join(',') : value
+  const written = typed === '' ? '""' : valueText(typed, spec?.type)
   const more = written.length - longestValue
   if (more <= 0) return written
   return `${written.slice(0, longestValue)}… (${countOf(more, 'more character')} in \`quorate show --json\`)`

@@ -14,6 +14,8 @@ export class PlanNotes {
   readonly steps: PlannedStep[] = []
   readonly approvals: Plan['approvals'][number][] = []
   readonly noReturn: Plan['noReturn'][number][] = []
+  /** The warnings among the consequences of `approve` steps, including the steps that will not ask. */
+  readonly warnings = new Set<string>()
   readonly changes: UpcomingChange[] = []
   /** The outputs of the steps before the first change. */
   readonly ended: Record<string, EndedSteps[string]> = {}
@@ -97,12 +99,19 @@ export class PlanNotes {
       this.unsure(`it is not yet known whether “${summary}” will run`)
   }
 
-  all(): Pick<Plan, 'steps' | 'approvals' | 'noReturn' | 'open' | 'membership'> {
+  all(): Pick<Plan, 'steps' | 'approvals' | 'noReturn' | 'open' | 'membership' | 'warnings'> {
     const { steps, approvals, noReturn } = this
     const dependent = [...this.#dependent].map((name) => `“${name}”`).join(', ')
     const open = dependent === '' ? [] : [`The commands for ${dependent}: they depend on earlier steps.`]
     const membership = this.#membership()
-    return { steps, approvals, noReturn, open: [...this.#open, ...open], ...defined({ membership }) }
+    const warnings = this.warnings.size > 0 ? [...this.warnings] : undefined
+    return {
+      steps,
+      approvals,
+      noReturn,
+      open: [...this.#open, ...open],
+      ...defined({ membership, warnings }),
+    }
   }
 
   #membership(): PlannedMembership | undefined {

@@ -1,4 +1,5 @@
 import { answerRule } from '../../dsl/program/answer.ts'
+import { holds } from '../../dsl/expression/expression.ts'
 import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
 import { areAccepted, codesOf, type Consequence, consequencesIn } from '../../dsl/program/consequence.ts'
 import { type Harm, harmIn, type HarmKind, harmKinds, isAtLeast } from '../../dsl/program/harm.ts'
@@ -12,7 +13,7 @@ import type {
 } from '../../dsl/program/program.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
 import { defined, mapValues, recordOf, type Values } from '../../dsl/util/json.ts'
-import { isoTime, messageOf } from '../../dsl/util/text.ts'
+import { capitalized, isoTime, messageOf } from '../../dsl/util/text.ts'
 import { longForm, shortForm } from '../../views/run/consequences.ts'
 import { isRequired } from '../decisions/requirements.ts'
 import { answerSpecOf, withEvidence } from '../interpreter/approval.ts'
@@ -49,6 +50,15 @@ export function conditionToAsk(
       (before) => before.harm && isAtLeast(before.harm.kind, harm?.kind ?? 'data-loss'),
     )
   return isCovered || acceptsInAdvance({ ...step, ...(harm && { harm }) }) ? step.if : step.inAdvance.if
+}
+
+/** Adds a step's warnings to the plan, because the requester should see them even if nobody is asked. */
+export function noteWarnings({ notes }: PlanLines, step: ApproveStep, here: PlanContext): void {
+  const values = knownValues(here)
+  const condition = step.inAdvance ? step.inAdvance.if : step.if
+  if (condition && orElse(() => holds(condition, values)) !== true) return
+  for (const { kind, text } of orElse(() => consequencesOf(step, values)) ?? [])
+    if (kind === 'warning') notes.warnings.add(capitalized(text))
 }
 
 /** Predicts that a run will not ask, as `isSettled` in the interpreter decides. */

@@ -126,7 +126,12 @@ async function planned(
   })
   const [sight, own, durations, marks] = await looking
 
-  const warnings = present([...(loaded.warnings ?? []), ...requirementWarnings(loaded), marks?.unknown])
+  const warnings = present([
+    ...(made.warnings ?? []),
+    ...(loaded.warnings ?? []),
+    ...requirementWarnings(loaded),
+    marks?.unknown,
+  ])
   const plan: Plan = {
     format: 1,
     runbook,

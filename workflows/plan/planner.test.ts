@@ -442,6 +442,20 @@ describe('a plan says', () => {
     expect(noReturn).toEqual([{ step: 'e', summary: 'the end', why: 'it is gone' }])
   })
 
+  test('what a question would warn about, even if nobody is asked', async () => {
+    const literal = (value: Json) => ({ kind: 'literal', value }) as const
+    const { approvals, warnings } = await play(
+      program('warned', [
+        (...at) => ({
+          ...approve('ok', '')(...at),
+          whenRequired: literal('disruption'),
+          consequences: [{ value: literal({ kind: 'warning', text: 'writes will stop.' }) }],
+        }),
+      ]),
+    )
+    expect([approvals, warnings]).toEqual([[], ['Writes will stop.']])
+  })
+
   test('how the membership changes, and the lowest margin', async () => {
     const down = {
       ...model,

@@ -28,14 +28,14 @@ import {
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
 import { PlanNotes } from './plan-notes.ts'
 import { PlanSteps } from './plan-steps.ts'
-import { conditionToAsk, isSettled, planQuestion, planWait } from './plan-waiting.ts'
+import { conditionToAsk, isSettled, noteWarnings, planQuestion, planWait } from './plan-waiting.ts'
 import { refusalText } from '../interpreter/preflight.ts'
 import { tooLongAtStart, whyTooLong } from '../interpreter/loop-limits.ts'
 import { summaryOf } from '../interpreter/summary.ts'
 import { Scope } from '../interpreter/scope.ts'
 import type { Values } from '../../dsl/util/json.ts'
 
-type Planned = Pick<Plan, 'verdict' | 'steps' | 'approvals' | 'noReturn' | 'open' | 'membership'>
+type Planned = Pick<Plan, 'verdict' | 'steps' | 'approvals' | 'noReturn' | 'open' | 'membership' | 'warnings'>
 
 /**
  * Walks a program as a run would, but changes nothing: read actions are run and all others are previewed. Values that
@@ -115,6 +115,7 @@ export class Planner {
   async #step(step: Step, at: PlanContext): Promise<void> {
     if (at.scope.ended !== undefined) return this.#lines.add(step, at, { certainty: 'sure' }, 'no')
     const here: PlanContext = at.doubts.get(mayHaveEnded) ? { ...at, happens: 'perhaps' } : at
+    if (step.kind === 'approve') noteWarnings(this.#lines, step, here)
     if (step.kind === 'approve' && isSettled(this.#lines, step, here))
       return this.#lines.add(step, here, { certainty: 'sure' }, 'no')
     const condition = step.kind === 'approve' ? conditionToAsk(this.#lines, step, here) : step.if

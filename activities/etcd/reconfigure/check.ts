@@ -55,11 +55,20 @@ export const reconfigureCheck = defineAction({
       Promise.all(hosts.map((host) => settingProblems(host, settings))),
       checkNewCertificates(hosts, certificates, () => settings),
       inspectMembers(context, name),
-      Promise.all(hosts.map(({ remote, layout }) => readSettings(remote, layout).catch(() => undefined))),
+      Promise.all(
+        hosts.map(
+          async ({ name: host, remote, layout }) =>
+            [host, await readSettings(remote, layout).catch(() => undefined)] as const,
+        ),
+      ),
     ])
     const empty = texts.length === 0 && certificates === ''
     const consequences = [
-      ...consequencesOfSettings({ changes: settings, current, databaseBytes: seen.dbSizeBytes }),
+      ...consequencesOfSettings({
+        changes: settings,
+        current: new Map(current),
+        databaseBytes: seen.dbSizeBytes,
+      }),
       ...consequence(
         'change',
         'certificates',

@@ -7,7 +7,7 @@ const quota = 'quota-backend-bytes'
 const found = (changes: Settings, current: readonly (Settings | undefined)[], databaseBytes = 100 * MiB) =>
   consequencesOfSettings({
     changes,
-    current: current.map((one) => one && new Map(Object.entries(one))),
+    current: new Map(current.map((one, at) => [`h${at + 1}`, one && new Map(Object.entries(one))])),
     databaseBytes,
   })
 const auth = { 'client-cert-auth': 'true', 'trusted-ca-file': '/ca' }
@@ -33,6 +33,7 @@ test.each<[Settings, Settings, string | undefined, number?]>([
   [{ 'trusted-ca-file': '' }, { 'trusted-ca-file': '/ca' }, 'client-authentication-off'],
   [{ 'peer-client-cert-auth': '' }, { 'peer-client-cert-auth': 'true' }, 'peer-authentication-off'],
   [{ 'client-cert-auth': 'true' }, {}, undefined],
+  [{ 'unsafe-no-fsync': 'true' }, {}, 'fsync-off'],
 ])('%j instead of %j warns of %s, once for all members', (changes, current, code, bytes = 100 * MiB) => {
   const warnings = found(changes, [current, current], bytes).filter(({ kind }) => kind === 'warning')
   expect(warnings.map((one) => one.code)).toEqual(code ? [code] : [])
@@ -43,7 +44,7 @@ test.each<[Settings, readonly (Settings | undefined)[], string]>([
   [
     { 'log-level': '' },
     [{ 'log-level': 'info' }, { 'log-level': 'warn' }],
-    'log-level info or warn -> not set.',
+    'log-level info on h1 or warn on h2 -> not set.',
   ],
   [{ 'election-timeout': '5000' }, [undefined], 'election-timeout unknown -> 5000 ms.'],
 ])('%j is shown from old to new', (changes, current, text) => {

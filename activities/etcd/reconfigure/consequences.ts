@@ -10,8 +10,8 @@ import type { SettingValues } from '../settings/settings-text.ts'
 
 interface Reconfiguration {
   readonly changes: Changes
-  /** The settings of each member. Undefined if they could not be read. */
-  readonly current: readonly (SettingValues | undefined)[]
+  /** The settings on each member's host. Undefined if they could not be read. */
+  readonly current: ReadonlyMap<string, SettingValues | undefined>
   /** The size of the largest database; 0 if unknown. */
   readonly databaseBytes: number
 }
@@ -30,27 +30,42 @@ export function consequencesOfSettings({
   databaseBytes,
 }: Reconfiguration): FoundConsequence[] {
   const set = Object.entries(changes)
-  const transitions = current.map((before = new Map()): Transition => ({
+  const transitions = [...current.values()].map((before = new Map()): Transition => ({
     before,
     after: new Map([...before, ...set]),
   }))
-  const warnings = transitions.flatMap((one) => [
-    ...('quota-backend-bytes' in changes ? quotaWarnings(one, databaseBytes) : []),
-    ...requestWarnings(one),
-    ...('election-timeout' in changes || 'heartbeat-interval' in changes ? electionWarnings(one) : []),
-    ...compactionWarnings(one),
-    ...authenticationWarnings(one, 'client'),
-    ...authenticationWarnings(one, 'peer'),
-  ])
+  const warnings = transitions
+    .toSorted(byRequestLimit)
+    .flatMap((one) => [
+      ...('quota-backend-bytes' in changes ? quotaWarnings(one, databaseBytes) : []),
+      ...requestWarnings(one),
+      ...('election-timeout' in changes || 'heartbeat-interval' in changes ? electionWarnings(one) : []),
+      ...compactionWarnings(one),
+      ...flushWarnings(one),
+      ...authenticationWarnings(one, 'client'),
+      ...authenticationWarnings(one, 'peer'),
+    ])
   return [
-    ...set.flatMap(([flag, value]) => {
-      const former = current.map((settings) => (settings ? settingText(flag, settings.get(flag)) : 'unknown'))
-      const text = `${flag} ${[...new Set(former)].join(' or ')} -> ${settingText(flag, value)}.`
-      return consequence('change', flag.slice(0, 100), text)
-    }),
+    ...set.flatMap(([flag, value]) => changeOf(flag, value, current)),
     ...warnings.filter(({ code }, at) => warnings.findIndex((other) => other.code === code) === at),
   ]
 }
+
+function changeOf(flag: string, value: string, current: Reconfiguration['current']): FoundConsequence[] {
+  const hostsWith = new Map<string, readonly string[]>()
+  for (const [host, settings] of current) {
+    const former = settings ? settingText(flag, settings.get(flag)) : 'unknown'
+    hostsWith.set(former, [...(hostsWith.get(former) ?? []), host])
+  }
+  const line = (former: readonly string[]) => `${flag} ${former.join(' or ')} -> ${settingText(flag, value)}.`
+  const brief = line([...hostsWith.keys()])
+  const text = line([...hostsWith].map(([former, hosts]) => `${former} on ${hosts.join(', ')}`))
+  return consequence('change', flag.slice(0, 100), hostsWith.size > 1 ? text : brief, brief)
+}
+
+/** Puts the highest limit first, because only the first warning with each code is kept. */
+const byRequestLimit = (a: Transition, b: Transition): number =>
+  numberOf(b.before, 'max-request-bytes') - numberOf(a.before, 'max-request-bytes')
 
 /** Source: https://etcd.io/docs/v3.6/op-guide/configuration/. */
 const defaults = {
@@ -92,7 +107,12 @@ function quotaWarnings({ before, after }: Transition, sizeBytes: number): FoundC
     return consequence('warning', quotaBelowSize, text, `${has}, so writes will stop.`)
   }
   const text = `${has}, close to the new quota of ${bytesText(quotaBytes)}. ${outcome}`
-  return consequence('warning', 'quota-near-size', isNearQuota({ sizeBytes, quotaBytes }) && text, `${has}.`)
+  return consequence(
+    'warning',
+    'quota-near-size',
+    isNearQuota({ sizeBytes, quotaBytes }) && text,
+    `${has}, close to the quota.`,
+  )
 }
 
 function requestWarnings({ before, after }: Transition): FoundConsequence[] {
@@ -123,14 +143,22 @@ function compactionWarnings({ before, after }: Transition): FoundConsequence[] {
   return consequence('warning', 'compaction-off', compacts(before) && !compacts(after) && text, brief)
 }
 
+/** The values that Go's `strconv.ParseBool` reads as true. */
+const isSet = (settings: SettingValues, flag: string): boolean =>
+  /^(1|t|true)$/i.test(settings.get(flag) ?? '')
+
+function flushWarnings({ before, after }: Transition): FoundConsequence[] {
+  const isNew = isSet(after, 'unsafe-no-fsync') && !isSet(before, 'unsafe-no-fsync')
+  return consequence('warning', 'fsync-off', isNew && 'a power failure could lose acknowledged writes.')
+}
+
 /**
  * etcd requires a certificate if either the flag or a trusted CA is set, but takes a client's name from it only with
  * the flag. Source: etcd, `ServerConfig` in client/pkg/transport/listener.go and `AuthInfoFromCtx` in v3_server.go.
  */
 function authenticationWarnings({ before, after }: Transition, side: 'client' | 'peer'): FoundConsequence[] {
   const prefix = side === 'peer' ? 'peer-' : ''
-  const isOn = (settings: SettingValues) =>
-    /^(1|t|true)$/i.test(settings.get(`${prefix}client-cert-auth`) ?? '')
+  const isOn = (settings: SettingValues) => isSet(settings, `${prefix}client-cert-auth`)
   const isRequired = (settings: SettingValues) =>
     isOn(settings) || Boolean(settings.get(`${prefix}trusted-ca-file`))
   const brief = `${side} certificate authentication will be off.`

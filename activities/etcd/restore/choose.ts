@@ -122,7 +122,7 @@ function chooseSurvivor({ choice, survey: { byHost, ...survey }, tried }: z.outp
       backup.ownership === 'own' &&
       backup.clusterId === tried?.clusterId &&
       backup.revision > tried.revision &&
-      `The newest valid backup is at revision ${backup.revision}, but the data of ${member} is only at ${tried.revision}. Restore the backup (etcd-restore-snapshot), or set host to use this data anyway.`,
+      `The newest valid backup is at revision ${backup.revision}, but the data of ${member} is only at ${tried.revision}. Restore the backup (etcd-restore-snapshot, or etcd-recover with way=snapshot). To use this data anyway, run etcd-restore-survivor with host=${host}.`,
   ].filter((problem) => typeof problem === 'string')
   if (problems.length > 0) throw new RefusedError(problems.join(' '), { code: 'restore-impossible' })
   const copy = tried && { path: tried.path, revision: tried.revision, keys: tried.keys }

@@ -52,6 +52,7 @@ function ofStart({ choice: { startable, survey } }: RecoveryQuestion): FoundCons
 function ofRestore(asked: RecoveryQuestion, figures: RecoveryFigures): FoundConsequence[] {
   const { way, survey, planned, path } = asked.choice
   const isRead = way === 'survivor' ? path !== '' : asked.sent !== undefined
+  const withData = survey.hosts.flatMap(({ host, data }) => (data === 'there' ? host : [])).join(', ')
   const lost = isRead
     ? figures.lost || 'No acknowledged writes will be lost.'
     : survey[way === 'survivor' ? way : 'snapshot'].loses || 'unknown until the data has been read.'
@@ -70,10 +71,10 @@ function ofRestore(asked: RecoveryQuestion, figures: RecoveryFigures): FoundCons
       : consequence(
           'undo',
           'no-rollback',
-          'There is no rollback once the restored cluster serves requests. The old data is kept on the hosts.',
-          'No rollback, but the old data is kept.',
+          `There is no rollback once the restored cluster serves requests.${withData ? ` The old data is kept on ${withData}.` : ''}`,
+          withData ? 'No rollback, but the old data is kept.' : 'There is no rollback.',
         )),
-    ...notesOf(asked, isRead),
+    ...notesOf(asked),
   ]
 }
 
@@ -97,7 +98,7 @@ function proposalOf(
 }
 
 function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning }: RecoveryFigures) {
-  const { way, survey, planned, planes } = choice
+  const { way, survey, planned, planes, named } = choice
   const runbook = planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
   return [
     ...consequence('warning', 'foreign-backup', warning, "maybe another cluster's backup."),
@@ -117,6 +118,27 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning 
         survey.recommend === 'survivor' &&
         `The data on ${survey.survivor.host} may be newer than this snapshot. To use it, reject and run ${runbook} with way=survivor.`,
       'a survivor may have newer data.',
+    ),
+    ...consequence(
+      'warning',
+      'older-backup',
+      way === 'snapshot' &&
+        !named &&
+        !planned &&
+        survey.rejected.length > 0 &&
+        'A newer backup cannot be used, so an older one will be restored. If you have another copy, reject and restore that.',
+      'a newer backup cannot be used.',
+    ),
+    ...consequence(
+      'warning',
+      'backup-may-be-newer',
+      way === 'survivor' &&
+        !named &&
+        choice.revision === 0 &&
+        survey.snapshot.possible &&
+        survey.newestBackup.ownership === 'own' &&
+        `The latest backup may be newer than the data on ${choice.host}, which cannot be read while etcd runs. If it is, the run stops before it replaces any data.`,
+      'the backup may be newer.',
     ),
     ...consequence(
       'warning',
@@ -143,7 +165,7 @@ function lossOf(
     const ledMs = ledUntil(Date.parse(survey.hosts.find((one) => one.host === host)?.leaderLostAt ?? ''))
     return ledMs > 0
       ? `possibly writes after ${utcOf(new Date(ledMs).toISOString())}`
-      : 'writes that only other members had'
+      : 'unknown; any writes that only other members had'
   }
   if (sent && lostRevisions === 0) return 'none'
   const wholeUntil = utcOf(point.wholeUntil || point.takenAt || takenAt)
@@ -177,7 +199,7 @@ const effectsOf = ({ choice: { survey, planes }, plan }: RecoveryQuestion): Foun
   ),
 ]
 
-function notesOf({ choice, plan, sent }: RecoveryQuestion, isRead: boolean): FoundConsequence[] {
+function notesOf({ choice, plan, sent }: RecoveryQuestion): FoundConsequence[] {
   const { way, survey, planned, planes, named, host, path } = choice
   const isSnapshot = way === 'snapshot'
   const hasRivals = survey.hosts.some((one) => one.host !== host && one.member !== '' && one.data === 'there')
@@ -191,7 +213,7 @@ function notesOf({ choice, plan, sent }: RecoveryQuestion, isRead: boolean): Fou
     'no-backup-first':
       planned && survey.lost && 'The cluster has lost quorum, so its current state cannot be backed up.',
     'snapshot-unknown': isSnapshot && (sent?.unknown ?? plan.snapshotUnknown).join('\n'),
-    'backups-rejected': isSnapshot && isRead && !named && !planned && survey.rejected.join('\n'),
+    'backups-rejected': isSnapshot && !named && !planned && survey.rejected.join('\n'),
     'users-replaced':
       isSnapshot && 'Any etcd users, roles and passwords will be replaced by those in the snapshot.',
     'stale-clients':

@@ -101,6 +101,18 @@ test('the question says what is wrong, what will be done, what is lost, and then
   })
 })
 
+test.each<[Values, Values, string]>([
+  [{ rejected: ['/b2 is damaged.'] }, {}, 'WARNING: a newer backup cannot be used.'],
+  [{ hosts: [{ ...survey.hosts[0], data: 'none' }] }, {}, '\nThere is no rollback.'],
+  [
+    { survivor: { ...survey.survivor, revision: 0 }, newestBackup: { ownership: 'own' } },
+    { way: 'survivor' },
+    'WARNING: the backup may be newer.',
+  ],
+])('with %j, the short form says what follows', (seen, asked, line) => {
+  expect(question({ ...asked, survey: seen })['brief']).toContain(line)
+})
+
 test('a restore to a time says how to undo it', () => {
   expect(question({ point, survey: { lost: false } }, { sent: withChanges, snapshot })['brief']).toContain(
     'To undo it',

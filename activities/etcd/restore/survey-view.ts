@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { inspection } from '../inspect/inspection.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { Values } from '../../../dsl/util/json.ts'
 import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
@@ -77,11 +78,25 @@ export const quorumFields = {
 }
 
 /** The output of `recover.survey`. */
+const memberStatus = inspection.shape.members.element.pick({
+  name: true,
+  host: true,
+  reachable: true,
+  serves: true,
+  healthy: true,
+  why: true,
+  isLeader: true,
+  isLearner: true,
+  version: true,
+  lag: true,
+})
+
 export const survey = z.strictObject({
   ...quorumFields,
   decision: text.describe('The code of the finding that determines the recovery; "" if quorum is not lost'),
   findings: z.array(finding).describe('That finding, with its evidence'),
   instead: text.describe('What to do if quorum is not lost; "" otherwise'),
+  members: z.array(memberStatus).default([]).describe('The members, according to their own responses'),
   hosts: z.array(hostView).describe('Every host of the cluster, members first'),
   byHost: z.record(text, hostView).describe('The same hosts by name'),
   owner: text.describe('USER:GROUP that must own the data on most hosts; "" if unknown'),

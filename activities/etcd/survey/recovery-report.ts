@@ -1,3 +1,4 @@
+import { membersIn } from '../../../dsl/inventory/member-status.ts'
 import type { BackupView } from '../backup/view.ts'
 import { noPoint, type RestorePoint } from '../changes/point.ts'
 import { explain } from '../messages/explain.ts'
@@ -66,6 +67,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     decision: findings[0]?.code ?? '',
     findings,
     instead: verdict === 'no' ? adviceWhileServing(hosts, clusterId) : '',
+    members: [...(membersIn(seen.etcd) ?? [])],
     hosts,
     ...known,
     lossByHost: Object.fromEntries(hosts.map((host) => [host.host, survivorLoss(host, known)])),
