@@ -1,4 +1,5 @@
 import { expect } from '@jest/globals'
+import { describeEnd } from '../../../workflows/interpreter/run-end.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { Inputs } from '../../support/world.ts'
 import { shell } from '../world.ts'
@@ -82,8 +83,8 @@ export function checkedRuns(site: PowerSite) {
     /** Returns the outputs of the run, which must succeed. */
     async run(runbook: string, inputs: Inputs = {}) {
       const end = await runDirectly(environment, runbook, inputs, hooks)
-      expect(end).toMatchObject({ kind: 'done' })
-      return end.kind === 'done' ? end.outputs : {}
+      if (end.kind !== 'done') throw new Error(`${runbook} ${JSON.stringify(inputs)}: ${describeEnd(end)}`)
+      return end.outputs
     },
     /** Runs a runbook up to a step, which fails without starting, and rolls it back. */
     async rollBackAt(step: RegExp, runbook: string, inputs: Inputs) {

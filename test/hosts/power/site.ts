@@ -23,6 +23,8 @@ export async function startSite(options: SiteOptions) {
   const environment = createEnvironment({
     loadInventory: () => loadInventory(lab.inventory),
     record: unrecorded,
+    // This stands in for the audit log. The tests start one run at a time, so no other run is ever active.
+    runs: { open: async () => [], idOf: async (key) => key, actionsOf: async () => [] },
     ssh: { reconnectMs: 3000 },
   })
   return {
