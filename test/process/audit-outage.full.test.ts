@@ -163,7 +163,7 @@ describeHere('with the audit log in Postgres', () => {
   test('a member that has come back is no longer called down once a failed gate has seen it', async () => {
     const run = await startRun(world.connection, 'stays-stopped', { cluster: 'demo' })
     await waitingOf(run)
-    await world.lab.startHost('h1')
+    await world.lab.run('h1', 'etcd-start')
     await untilSound(world, 3)
     await approve(run)
     await eventually(async () =>
