@@ -224,7 +224,8 @@ test('without any data, the newest manifest shows the loss and why its backup is
     clusterId: 'other',
     takenAt: '2026-01-01T12:00:00Z',
   }
-  const { knownRevision, rejected } = judged(three(wiped), { backups: [cut, foreign, backup] })
+  const same = { ...backup, path: '/b/same.db', state: 'unread' as const, takenAt: foreign.takenAt }
+  const { knownRevision, rejected } = judged(three(wiped), { backups: [cut, foreign, same, backup] })
   expect(knownRevision).toBe(90)
   expect(rejected).toEqual([
     expect.stringMatching(/y\.db .* it is cut off/),

@@ -200,14 +200,21 @@ function snapshotChoice({ newestBackup: newest, backups, point }: Kept, known: K
   return { possible: true, host, path, revision, at: takenAt, loses }
 }
 
-/** Explains why each newer backup cannot be used. */
+/** Explains why newer backups cannot be used. Omits those that were merely not chosen, such as one of the same revision. */
 function rejectedBefore(newest: BackupView, backups: readonly BackupView[]): string[] {
-  return byAge(backups)
-    .filter(({ takenAt, path }) => takenAt > newest.takenAt && path !== newest.path)
-    .map(
-      ({ host, path, takenAt, revision, state, why, clusterId, ownership }) =>
-        `${path} on ${host}, taken at ${takenAt} with revision ${revision}, cannot be used: ${state === 'broken' ? why : ownership === 'abandoned' ? 'it was superseded by a restore' : `it belongs to cluster ${clusterId}`}.`,
-    )
+  const whyRejected = ({ state, why, clusterId, ownership }: BackupView) => {
+    if (state === 'broken') return why
+    if (ownership === 'abandoned') return 'it was superseded by a restore'
+    const isForeign = ownership === 'other' || ![clusterId, ''].includes(newest.clusterId)
+    return isForeign && `it belongs to cluster ${clusterId}`
+  }
+  return byAge(backups).flatMap((backup) => {
+    const { host, path, takenAt, revision } = backup
+    const why = takenAt > newest.takenAt && path !== newest.path && whyRejected(backup)
+    return why
+      ? `${path} on ${host}, taken at ${takenAt} with revision ${revision}, cannot be used: ${why}.`
+      : []
+  })
 }
 
 /** Returns the hosts of members whose revision is unknown and could therefore be the highest. */
