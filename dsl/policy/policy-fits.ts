@@ -22,7 +22,9 @@ export function unanswerable(
     const { key, by } = step
     const notRequester =
       step.kind === 'approve' && (step.notRequester === true || policy?.requesterApproves === false)
-    if (notRequester && isUnnamed(requester)) return [needsName('This run')]
+    // Such a step only asks in place of the policy's own question, so it must not refuse a run that is not asked.
+    const isOptional = step.kind === 'approve' && step.whenRequired?.kind === 'literal'
+    if (notRequester && !isOptional && isUnnamed(requester)) return [needsName('This run')]
     if (by === undefined) return []
     const unknown = by.filter((role) => !Object.hasOwn(policy?.roles ?? {}, role))
     if (unknown.length > 0) return [unknownRole(key, unknown, policy)]

@@ -184,4 +184,11 @@ describe('questions that nobody could answer', () => {
   ])('can be answered: %s', (_what, subject, known) =>
     expect(unanswerable(subject, known, 'eve')).toEqual([]),
   )
+
+  test("a step that only replaces the policy's question does not need a named requester", () => {
+    const [always, strict] = [asking({}), { ...policy, requesterApproves: false }]
+    const whenRequired = { kind: 'literal', value: 'disruption' } as const
+    const optional = { ...always, steps: always.steps.map((step) => Object.assign({ whenRequired }, step)) }
+    expect([always, optional].map((one) => unanswerable(one, strict, '').length)).toEqual([1, 0])
+  })
 })
