@@ -12,7 +12,7 @@ import { allocatePorts } from '../../lab/ports.ts'
 import { approve, decide, failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { quorate } from '../support/command.ts'
-import { untilSound } from '../support/membership.ts'
+import { otherClient } from '../support/keys.ts'
 import { eventually, until } from '../support/until.ts'
 import {
   runWithId,
@@ -164,7 +164,8 @@ describeHere('with the audit log in Postgres', () => {
     const run = await startRun(world.connection, 'stays-stopped', { cluster: 'demo' })
     await waitingOf(run)
     await world.lab.run('h1', 'etcd-start')
-    await untilSound(world, 3)
+    const client = otherClient(world.endpoints[0] ?? '')
+    await eventually(async () => client.put('back').value('yes')).finally(() => client.close())
     await approve(run)
     await eventually(async () =>
       expect((await waitingOf(run)).failure.message).toMatch(

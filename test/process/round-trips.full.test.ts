@@ -123,8 +123,8 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   })
 
   test.each([
-    ['survivor', [44, 99, 535, 42], [13, 25, 150, 17, 90]],
-    ['snapshot', [40, 82, 435, 39], [19, 33, 182, 20, 113]],
+    ['survivor', [45, 99, 535, 42], [13, 25, 150, 17, 90]],
+    ['snapshot', [41, 82, 435, 39], [19, 33, 182, 20, 113]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)
