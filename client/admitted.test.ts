@@ -1,13 +1,13 @@
 import { expect, test } from '@jest/globals'
-import type { RunRequest } from '../workflows/contract/ports.ts'
+import type { RequestSummary } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
 import { withAdmittedRequest } from './admitted.ts'
 import type { TemporalConnection } from './connection.ts'
 
-const admitted: RunRequest = { runbook: 'tune', by: 'ada', reason: 'CHG-7', inputs: { quota: '16 MiB' } }
+const admitted: RequestSummary = { runbook: 'tune', by: 'ada', reason: 'CHG-7', inputs: { quota: '16 MiB' } }
 const harmless = { ...admitted, inputs: { quota: '8 GiB' } }
 
-test.each<[string, RunRequest | undefined, () => Promise<RunRequest | undefined>, RunRequest]>([
+test.each<[string, RequestSummary | undefined, () => Promise<RequestSummary | undefined>, RequestSummary]>([
   ['the same request', admitted, async () => admitted, { ...admitted, source: 'admission' }],
   ['no request, from an older worker', undefined, async () => admitted, { ...admitted, source: 'admission' }],
   ['other inputs', harmless, async () => admitted, { ...admitted, source: 'contradicted' }],

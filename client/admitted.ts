@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { canonicalText } from '../dsl/util/canonical.ts'
-import type { RunRequest } from '../workflows/contract/ports.ts'
+import type { RequestSummary } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
 import type { TemporalConnection } from './connection.ts'
 
@@ -27,12 +27,12 @@ export async function withAdmittedRequest(
     sleep(readTimeoutMs, undefined, { ref: false }).then(() => Promise.reject(new Error('No response.'))),
   ]).then(
     (read) => read ?? claimed,
-    (): RunRequest | undefined => claimed && { ...claimed, source: 'unreadable' },
+    (): RequestSummary | undefined => claimed && { ...claimed, source: 'unreadable' },
   )
   return requested ? { ...status, view: { ...status.view, waiting: { ...waiting, requested } } } : status
 }
 
-function compared(admitted: RunRequest, claimed: RunRequest | undefined): RunRequest {
+function compared(admitted: RequestSummary, claimed: RequestSummary | undefined): RequestSummary {
   const [recorded, said] = [admitted, claimed ?? admitted].map(({ runbook, cluster, by, inputs }) =>
     canonicalText({ runbook, cluster, by, inputs }),
   )

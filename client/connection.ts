@@ -10,7 +10,7 @@ import type { SigningKey } from './signing.ts'
 import { Unreachable } from './errors.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
 import { messageOf } from '../dsl/util/text.ts'
-import type { RunRequest } from '../workflows/contract/ports.ts'
+import type { RequestSummary } from '../workflows/contract/ports.ts'
 
 /** The task queue that workers and commands use when QUORATE_TASK_QUEUE is unset. */
 export const defaultTaskQueue = 'quorate'
@@ -28,7 +28,7 @@ export interface TemporalConnection {
   readonly ui?: UiLinks
   readonly consoleUrl?: string
   /** Reads the admitted request of the run with this key from the audit log. Undefined if there is no admission. */
-  readonly readRequest?: (key: string) => Promise<RunRequest | undefined>
+  readonly readRequest?: (key: string) => Promise<RequestSummary | undefined>
   /** Sends a request with a timeout. Throws `Unreachable` if there is no response. */
   ask<Answer>(request: () => Promise<Answer>, timeoutMs?: number): Promise<Answer>
   close(): Promise<void>

@@ -1,13 +1,13 @@
 import type { Program } from '../../dsl/program/program.ts'
 import { mapIn } from '../../dsl/util/json.ts'
 import { requestOf } from '../../views/run/request.ts'
-import type { RunRequest } from '../../workflows/contract/ports.ts'
+import type { RequestSummary } from '../../workflows/contract/ports.ts'
 import type { Archive } from './archive.ts'
 import { parseStored } from './sql.ts'
 import { StoreError } from './store.ts'
 
 /** Returns the request for which a worker admitted a run, or undefined if there is no admission. Throws `StoreError`. */
-export async function readAdmittedRequest(store: Archive, key: string): Promise<RunRequest | undefined> {
+export async function readAdmittedRequest(store: Archive, key: string): Promise<RequestSummary | undefined> {
   const events = await store.eventsNamed(key, ['run.began', 'run.admitted'])
   const began = events.find((event) => event.name === 'run.began')?.data
   const admitted = events.find((event) => event.name === 'run.admitted')?.data

@@ -1,8 +1,7 @@
-import { membersIn } from '../inventory/member-status.ts'
 import { orElse } from '../util/attempt.ts'
 import { elapsed } from '../util/duration.ts'
 import { ExpressionError, holds } from './expression.ts'
-import { isRecord, type Json } from '../util/json.ts'
+import { type Json, recordOf } from '../util/json.ts'
 import type { Expression } from '../program/program.ts'
 import { shortened } from '../util/text.ts'
 
@@ -109,11 +108,17 @@ function firstFalse(condition: Expression, scope: PollCondition['scope']): strin
 
 /** Returns the problems listed in an output. Without any, describes its members, or else returns it as JSON. */
 function described(output: Json): string {
-  const problems = isRecord(output) ? output['problems'] : undefined
+  const { problems, members } = recordOf(output)
   if (Array.isArray(problems) && problems.length > 0) return problems.join(' ')
-  const members = membersIn(output)?.map(
-    ({ name, host, version, healthy }) =>
-      `${name} (${version}) on ${host} is ${healthy ? '' : 'not '}healthy.`,
-  )
-  return shortened(members?.join(' ') ?? JSON.stringify(output), 800)
+  const lines = Array.isArray(members) ? members.map(describeMember) : []
+  return shortened(lines.length > 0 && lines.every(Boolean) ? lines.join(' ') : JSON.stringify(output), 800)
+}
+
+/** Returns "" for a value that is not the status of a member. */
+function describeMember(member: unknown): string {
+  const { name, host, version, healthy } = recordOf(member)
+  if (typeof name !== 'string' || typeof host !== 'string' || typeof version !== 'string') return ''
+  return typeof healthy === 'boolean'
+    ? `${name} (${version}) on ${host} is ${healthy ? '' : 'not '}healthy.`
+    : ''
 }

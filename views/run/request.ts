@@ -5,7 +5,7 @@ import { valueText } from '../../dsl/program/value-text.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { defined, type Json, own, type Values } from '../../dsl/util/json.ts'
 import { countOf, oneLine } from '../../dsl/util/text.ts'
-import type { RunRequest } from '../../workflows/contract/ports.ts'
+import type { RequestSummary } from '../../workflows/contract/ports.ts'
 import { item, type Line, linesOf, rowsOf, text, toned, withinRows } from './lines.ts'
 
 /** Describes the request that a question belongs to. */
@@ -20,7 +20,7 @@ interface Start extends Person {
 const longestValue = 4000
 
 /** Omits the inputs that have their default values, and the one that names the cluster. */
-export function requestOf({ program, inputs, by, signer, cluster, reason }: Start): RunRequest {
+export function requestOf({ program, inputs, by, signer, cluster, reason }: Start): RequestSummary {
   // The audit log does not keep the order of the inputs, and all views must show the same ones.
   const sorted = Object.entries(inputs).toSorted(([a], [b]) => (a < b ? -1 : 1))
   const given = sorted.flatMap(([name, value]) => {
@@ -46,7 +46,7 @@ function inputText(value: Json, spec: InputSpec | undefined): string {
 const rowsEach = 3
 
 /** Returns the request in a few rows, and in full. `isCut` is true if the short form lacks anything. */
-export function requestLines(request: RunRequest) {
+export function requestLines(request: RequestSummary) {
   const { runbook, cluster, reason, source } = request
   const who = `${identityText(request)} asks to run ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}.`
   const why = reason === undefined ? undefined : `Reason: ${oneLine(reason, longestValue)}`
@@ -71,7 +71,7 @@ export function requestLines(request: RunRequest) {
   }
 }
 
-const doubts: Readonly<Partial<Record<NonNullable<RunRequest['source']>, string>>> = {
+const doubts: Readonly<Partial<Record<NonNullable<RequestSummary['source']>, string>>> = {
   contradicted: 'WARNING: the run claims another request than the audit log has. Reject it.',
   unreadable: 'The audit log cannot be read, so this request is only what the run claims.',
 }

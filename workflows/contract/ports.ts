@@ -206,7 +206,7 @@ export interface Waiting {
   /** Set if no step failed and the run is asking for an approval, manual work or a value. */
   readonly approval?: Approval
   /** The request that an approval is for. Missing in an incident, and in the status from an older worker. */
-  readonly requested?: RunRequest
+  readonly requested?: RequestSummary
   /** Summaries of up to 100 changes that follow an approval. */
   readonly upcoming?: readonly string[]
   /** The decisions currently available. */
@@ -237,7 +237,7 @@ export interface Waiting {
 }
 
 /** Who started a run, why, and with what. */
-export interface RunRequest {
+export interface RequestSummary {
   readonly runbook: string
   readonly cluster?: string
   readonly by: string
