@@ -174,7 +174,8 @@ test('every runbook in it is valid, and the README has one', () => {
 })
 
 test('every promise names tests that exist', () => {
-  const files = ['activities', 'audit', 'chatops', 'cli', 'dsl', 'test', 'views', 'worker', 'workflows']
+  const files = 'activities audit chatops cli client dsl test views worker workflows'
+    .split(' ')
     .flatMap((top) =>
       readdirSync(join(root, top), { recursive: true, encoding: 'utf8' }).map((path) => join(top, path)),
     )
