@@ -63,7 +63,7 @@ export async function sweep(
  * server/etcdserver/v3_server.go, requestCurrentIndex).
  */
 const isOutdated = ({ status, failure }: MemberResponses): boolean =>
-  failure?.code === 'leaderChanged' || (failure?.code === 'noLeader' && status?.leader !== '0')
+  failure?.code === 'leaderChanged' || (failure?.code === 'noLeader' && (status?.leader ?? '0') !== '0')
 
 function sweepOnce(
   cluster: Cluster,

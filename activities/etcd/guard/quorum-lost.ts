@@ -10,7 +10,7 @@ import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { type MemberResponses, sweep } from '../client/sweep.ts'
 import { readPeerMembership } from '../config/peer-membership.ts'
-import { isRejection, quorumOf } from '../inspect/serving.ts'
+import { isRejection, quorumOf, refusesLoginWithoutLeader } from '../inspect/serving.ts'
 import { examineSilent, type SilenceFinding } from '../inspect/silent-member.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
 
@@ -166,9 +166,12 @@ async function examineSeats(scope: ClusterScope, seats: Seats): Promise<QuorumVe
   const silent = seats.filter(({ status }) => status === undefined)
   const findings = await Promise.all(
     silent.map(async (seat): Promise<HostFinding> => {
+      const { member, host } = seat
+      if (refusesLoginWithoutLeader(seat))
+        return { host, state: 'stalled', waits: true, why: `${member} on ${host} has no leader.` }
       const why = whyRejected(seat)
       const finding = why === undefined ? await examineSilent(scope, seat) : undefined
-      return { host: seat.host, state: 'alive', why: why ?? '', ...finding }
+      return { host, state: 'alive', why: why ?? '', ...finding }
     }),
   )
   const waiting = findings.filter(({ waits }) => waits).map(({ host }) => host)

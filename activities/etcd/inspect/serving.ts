@@ -11,11 +11,21 @@ export function quorumOf(voters: number): number {
  * Returns whether a member serves clients as part of a quorum. The result is "no" only if the member itself reports
  * that, or its own host reports that nothing is listening. A timeout or a rejected request is inconclusive.
  */
-export function servesAt({ reads, status, failure }: MemberResponses): Answer['is'] {
+export function servesAt(seat: MemberResponses): Answer['is'] {
+  const { reads, status, failure } = seat
   if (reads) return 'yes'
+  if (refusesLoginWithoutLeader(seat)) return 'no'
   if (status) return status.leader === '0' || status.isLearner ? 'no' : 'unknown'
   return failure?.silence === 'refused' ? 'no' : 'unknown'
 }
+
+/**
+ * With password authentication, a status call needs a token and a login needs a leader. A member that answers the
+ * login with "no leader" has reported its state, although it has returned no status.
+ * Source: etcd, `authMaintenanceServer.Status` in v3rpc/maintenance.go and `EtcdServer.Authenticate` in v3_server.go.
+ */
+export const refusesLoginWithoutLeader = ({ status, failure }: MemberResponses): boolean =>
+  status === undefined && failure?.code === 'noLeader'
 
 /** Returns true if the error shows that etcd is running but rejects Quorate's certificate or credentials. */
 export const isRejection = (failure: EtcdError | undefined): boolean =>

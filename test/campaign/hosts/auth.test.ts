@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { authorityIn } from '../../../lab/hosts/pki.ts'
 import { untilSound } from '../../support/membership.ts'
+import { untilLeaderless } from '../../support/recovery.ts'
 import { type Inputs, leaderNow, manyWrites, whileWriting, whoIsWhere } from '../../support/world.ts'
-import { failureMessage } from '../../hosts/decisions.ts'
+import { approve, failureMessage } from '../../hosts/decisions.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 
 /**
@@ -84,6 +85,23 @@ describeOnHosts('with authentication', () => {
         patience: '15s',
       })
       expect(outputs).toMatchObject({ member, to: free.name })
+    })
+
+    test('a worker without a token recovers the cluster from a survivor that has no leader', async () => {
+      const [, ...lost] = Object.values(whoIsWhere(world).hosts)
+      for (const host of lost)
+        await world.lab.run(host, [
+          'sh',
+          '-c',
+          'systemctl kill -s KILL etcd; systemctl stop etcd; rm -rf /var/lib/etcd/member',
+        ])
+      await world.worker.stop()
+      await world.worker.start()
+      await untilLeaderless(root)
+      const started = await run('etcd-recover', { stable: '1s' })
+      await approve(started)
+      expect((await started.result()).outputs).toMatchObject({ way: 'survivor' })
+      await untilSound(root, 3)
     })
   })
 })
