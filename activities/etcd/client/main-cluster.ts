@@ -42,9 +42,13 @@ function byCluster<Each extends ClusterClaim>(claims: readonly Each[]): readonly
 
 /**
  * `--force-new-cluster` keeps the cluster ID, so two quorums with the same ID are distinguished by their member lists.
+ * A restore without cluster flags gives every host the same IDs, and a member list with only itself.
  */
-const areApart = (one: ClusterClaim, other: ClusterClaim): boolean =>
-  one.clusterId !== other.clusterId || (one.reads && other.reads && !(lists(one, other) && lists(other, one)))
+function areApart(one: ClusterClaim, other: ClusterClaim): boolean {
+  if (one.clusterId !== other.clusterId) return true
+  const isAlone = one.members?.length === 1 || other.members?.length === 1
+  return one.reads && other.reads && (isAlone || !(lists(one, other) && lists(other, one)))
+}
 
 const lists = ({ members }: ClusterClaim, { memberId }: ClusterClaim): boolean =>
   members?.some(({ id }) => id === memberId) ?? true
