@@ -279,6 +279,15 @@ test.each<[string, Sample, string, string]>([
     `run ${replace}h2`,
   ],
   ['an unknown error, once', oneDown(died('odd')), 'member-stopped', `run ${start}`],
+  [
+    'its start keeps timing out',
+    oneDown({
+      service: 'restarting',
+      lastStart: { ...died('odd').lastStart, cause: 'startTimeout', remedy: 'start' },
+    }),
+    'member-start-fails',
+    `person ${start}`,
+  ],
   ['an unknown error, twice', oneDown(died('odd', 'stopped', 2)), 'member-start-fails', `person ${start}`],
   ['a refused setting', oneDown(died('failed to verify flags')), 'member-start-fails', `person ${start}`],
   ['3.6 on v2 data', oneDown(died('illegal v2store content')), 'member-v2-data', `person ${start}`],

@@ -69,6 +69,9 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
     )
     .map((each) => each.host)
   if (unreachable.length > 0) return found('member-copy-unknown', { ...ended, unreachable }, ...later)
+  // A start times out without quorum. If it keeps timing out with quorum, so would the next one.
+  if (hasQuorum && lastStart.cause === 'startTimeout' && service === 'restarting')
+    return found('member-start-fails', ended, ...later)
   if (host.fenced && fencedBy === '') return found('member-fenced', ended, ...later)
   return found('member-stopped', { ...ended, fencedBy }, ...start)
 }
