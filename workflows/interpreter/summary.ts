@@ -33,7 +33,9 @@ export function problemsText(
   values: Values,
 ): string | undefined {
   const { problems = [] } = isJsonMap(output) ? output : {}
-  const found = (isJsonList(problems) ? problems : [problems ?? '']).map(asText).join(' ')
+  const all = (isJsonList(problems) ? problems : [problems ?? '']).map(asText)
+  // A problem with several lines may end in a command, which must not run into the next problem.
+  const found = all.join(all.some((one) => one.includes('\n')) ? '\n' : ' ')
   if (failsOnProblems === undefined || found === '') return undefined
   return failsOnProblems.else ? `${renderText(failsOnProblems.else, values)}: ${found}` : found
 }

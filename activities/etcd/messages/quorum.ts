@@ -92,6 +92,6 @@ export const ofQuorum = {
   'cluster-unreachable': message(
     'None of the members or their hosts respond. The worker itself may be cut off.',
     ({ cluster }: { cluster: string; unreachable: Hosts }) =>
-      `None of the members of ${cluster} or their hosts respond. Check the worker's network and SSH configuration first.`,
+      `None of the members of ${cluster} or their hosts respond. Check the worker's network and SSH configuration first. If the hosts have new addresses, use etcd-readdress, which loses no data.`,
   ),
 }

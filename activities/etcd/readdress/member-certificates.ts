@@ -35,7 +35,7 @@ export async function checkCertificateNeed(
   if (isSetUpByKubeadm && ofKubeadm && (await canSign(remote, dirname(first.path))))
     return { source: 'signed', problems: [] }
   const names = [...namesOf(first.leaf), ...first.missing.map((address) => `IP:${address}`)]
-  const problem = `${wrong.map(({ path }) => path).join(' and ')} on ${remote.name} must be valid for ${addresses.join(' and ')}. Issue new certificates for server and client use with these names: ${names.join(',')}. Put them in DIRECTORY/${remote.name} on the worker's machine, under the same file names, and start again with certificates: DIRECTORY. If you have the CA key, this command generates one of them: ${command(names, remote.name, first.path)}`
+  const problem = `${wrong.map(({ path }) => path).join(' and ')} on ${remote.name} must be valid for ${addresses.join(' and ')}. Issue new certificates for server and client use with these names: ${names.join(',')}. Put them in DIRECTORY/${remote.name} on the worker's machine, under the same file names, and start again with certificates: DIRECTORY. If you have the CA key, this command generates one of them:\n\n${command(names, remote.name, first.path)}\n`
   return { source: 'given', problems: [problem] }
 }
 
