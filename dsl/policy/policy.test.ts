@@ -186,7 +186,7 @@ describe('questions that nobody could answer', () => {
   )
 
   test("a step that only replaces the policy's question does not need a named requester", () => {
-    const [always, strict] = [asking({}), { ...policy, requesterApproves: false }]
+    const [always, strict] = [program('p', [approve('ok', 'Go?')]), { ...policy, requesterApproves: false }]
     const whenRequired = { kind: 'literal', value: 'disruption' } as const
     const optional = { ...always, steps: always.steps.map((step) => Object.assign({ whenRequired }, step)) }
     expect([always, optional].map((one) => unanswerable(one, strict, '').length)).toEqual([1, 0])

@@ -65,14 +65,15 @@ test('learners and members that never started do not serve clients', () => {
 })
 
 test('an election that ends between two tries does not hide the members', async () => {
+  const second = member({ id: 'bb', name: 'etcd-2', peerUrls: ['https://10.0.0.2:2380'] })
   let tries = 0
   const members = async () => {
-    if ((tries += 1) > 3) return membership('cc', 'https://10.0.0.1:2380')
+    if ((tries += 1) > 3) return { clusterId: 'cc', answeredBy: 'aa', members: [member(), second] }
     throw new EtcdError({ call: 'MemberList', host: 'h1', url: '', words: 'etcdserver: no leader' })
   }
   const etcd = { hosts: ['h1', 'h2', 'h3'], endpoint: () => ({ members }) } as unknown as EtcdCluster
   const context = { cluster: () => etcd, signal: new AbortController().signal }
-  expect(await readMembers(cluster, context)).toMatchObject([{ name: 'etcd-1', host: 'h1' }])
+  expect(await readMembers(cluster, context)).toMatchObject([{ host: 'h1' }, { host: 'h2' }])
 })
 
 test('only answers from this cluster count', () => {
