@@ -111,3 +111,10 @@ tests:
       end: waiting
       waits: [{ at: after, withheld: { rollback: etcd-4 is now a voting member } }]
       never: [firewall.ports]
+
+  - name: a rollback also stops a learner that a reboot has started
+    given: { service.join: { refused: host-4 is off. } }
+    decide: [rollback: start]
+    expect:
+      end: rolledBack
+      includes: [service.stop: { host: host-4 }, dir.setAside: { host: host-4 }, etcd.member.withdraw]

@@ -87,16 +87,16 @@ steps:
       - { uses: etcd.config.restore, skippable: true }
   - id: allow # The host may still be fenced from the removal of an earlier member.
     uses: service.enable
-    undo:
+    undo: # From now on, a reboot also starts etcd. These steps can be skipped if the host has failed.
+      - { uses: service.stop, skippable: true }
+      - { uses: dir.setAside, skippable: true }
       - { uses: service.disable, skippable: true }
   - id: start
     name: '${{ inputs.name }}: start etcd on ${{ inputs.to }}'
     uses: service.join
-    undo: # A removed learner exits by itself. The other steps can be skipped if the host has failed.
+    undo: # A removed learner exits by itself.
       - name: '${{ inputs.name }}: remove the learner'
         uses: etcd.member.withdraw
-      - { uses: service.stop, skippable: true }
-      - { uses: dir.setAside, skippable: true }
 
   - phase: Promote the learner
   - id: promote # Waits until the learner is in sync. A learner failure does not affect quorum.

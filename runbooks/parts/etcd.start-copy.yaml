@@ -16,7 +16,15 @@ steps:
   - id: allow
     name: '${{ inputs.to }}: unfence etcd'
     uses: service.enable
-    undo: service.disable
+    undo:
+      - id: booted
+        uses: service.status
+      - assert:
+          - that: '!has(steps.booted.stopped) || steps.booted.stopped'
+            else: >-
+              etcd has started on ${{ inputs.to }}, for example after a reboot, so the data on ${{ inputs.from }} may be
+              stale. Retry to finish the move.
+      - uses: service.disable
   # A rollback is possible only while both hosts have identical data. Once the member has written data on its new host,
   # the old data is stale and must never be used again.
   - id: start

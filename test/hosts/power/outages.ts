@@ -67,7 +67,9 @@ export function createOutages(lab: HostsLab, living: readonly string[], cuts: re
     // An operator who is asked again gives the cluster time to elect a leader.
     await sleep(outage.decisions.length * 1000)
     const retries = outage.decisions.filter((decision) => decision === `retry at ${failure.step}`).length
-    const givesUp = outage.cut.isLong || retries === MAX_RETRIES
+    // A rollback that is no longer possible returns to the same question.
+    const wasRefused = outage.decisions.includes(`rollback at ${failure.step}`)
+    const givesUp = !wasRefused && (outage.cut.isLong || retries === MAX_RETRIES)
     const kind = givesUp && !rollingBack && offers.includes('rollback') ? 'rollback' : 'retry'
     if (!offers.includes(kind)) throw new Error(`The run offers only ${offers.join(', ')}.`)
     outage.decisions.push(`${kind} at ${failure.step}`)
