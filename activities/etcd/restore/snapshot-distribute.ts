@@ -33,6 +33,7 @@ import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-stage.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { askScript, succeeds } from '../host/ask.ts'
+import { revokeKeyFor } from '../../host/copy/copy-key.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -261,6 +262,7 @@ export const snapshotDiscard = defineAction({
       const layout = Object.hasOwn(etcd, name) ? etcd[name] : undefined
       const host = context.host(name)
       await discard(host, context, layout, survivor ? [survivorSnapshot(host, cluster, context)] : [])
+      await revokeKeyFor(host, receivedDirectory(host, context))
       return `${name}:${receivedDirectory(host, context)}`
     })
     return { removed: await Promise.all(removed) }

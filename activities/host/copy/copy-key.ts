@@ -1,4 +1,5 @@
 // Manages the temporary key that the source of a copy uses to log in to the destination.
+import { createHash } from 'node:crypto'
 import { isIP } from 'node:net'
 import { isLoopback } from '../../../dsl/util/address.ts'
 import { ActionError } from '../../common/failure.ts'
@@ -6,6 +7,7 @@ import { redactedEnd } from '../../common/redact/secrets.ts'
 import { shellCommand } from '../ssh/quote.ts'
 import type { Transfer } from './copy-transfer.ts'
 import { shellScript, inShell } from '../../common/shell-script.ts'
+import type { RemoteHost } from '../ssh/remote-host.ts'
 
 const script = shellScript('host/copy/authorize-key.sh')
 
@@ -33,8 +35,18 @@ export async function authorize(
   return `~/.ssh/authorized_keys on ${to.name} could not be changed: ${redactedEnd(stderr.trim(), 500)}`
 }
 
+/** Returns the ID of the transfers into a directory, and the tag of their key. */
+export function transferNames(to: RemoteHost, toPath: string) {
+  const id = createHash('sha256').update(`${to.name}:${toPath}`).digest('hex').slice(0, 12)
+  return { id, tag: `quorate-copy-${id}` }
+}
+
+/** Removes the key of a copy that will not be resumed. The copy cannot do that while its destination is down. */
+export const revokeKeyFor = (to: RemoteHost, toPath: string): Promise<void> =>
+  revoke({ to, ...transferNames(to, toPath) })
+
 /** Removes the transfer's key from the destination's authorized_keys. */
-export async function revoke({ to, tag }: Transfer): Promise<void> {
+export async function revoke({ to, tag }: { readonly to: RemoteHost; readonly tag: string }): Promise<void> {
   const { code, stderr } = await to.exec({ argv: authorizeArgv(tag), repeatable: true })
   if (code === 0) return
   throw new ActionError(

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ActionError } from '../../common/failure.ts'
 import type { SshRunOptions } from '../ssh/connection.ts'
@@ -13,7 +12,7 @@ import {
   parseHashes,
   sealedSuffix,
 } from './copy-hashes.ts'
-import { revoke } from './copy-key.ts'
+import { revoke, transferNames } from './copy-key.ts'
 import {
   type ManifestEntry,
   type CopyManifest,
@@ -135,7 +134,7 @@ function newTransfer(request: CopyRequest): Transfer {
   for (const path of [fromPath, toPath]) refuseOddPath(path)
   if (from.name === to.name && fromPath === toPath)
     throw new UnfitDirectory(`${fromPath} cannot be copied onto itself.`)
-  const id = createHash('sha256').update(`${to.name}:${toPath}`).digest('hex').slice(0, 12)
+  const { id, tag } = transferNames(to, toPath)
   return {
     from,
     to,
@@ -145,7 +144,7 @@ function newTransfer(request: CopyRequest): Transfer {
     // Two inventory hosts can be the same machine and share a work directory.
     fromDir: `${from.workDir}/transfers/s${id}`,
     toDir: `${to.workDir}/transfers/${id}`,
-    tag: `quorate-copy-${id}`,
+    tag,
     report: (progress) => onProgress?.(progress),
     bytesPerSecond,
     signal,
