@@ -18,8 +18,9 @@ test.each(actions)('%s describes itself and every field', (name, action) => {
 })
 
 test.each(actions)('%s names its cluster and whom it takes out of service, if anybody', (name, action) => {
-  // service.stopTogether deliberately gives up quorum. See docs/explanation/safety.md.
-  const isGuarded = action.effect === 'disrupt' && name !== 'service.stopTogether'
+  // These two deliberately give up quorum. See docs/explanation/safety.md.
+  const isGuarded =
+    action.effect === 'disrupt' && !['service.stopTogether', 'service.stopServing'].includes(name)
   expect(action.prepare(action.example).disrupts !== undefined).toBe(isGuarded)
 })
 

@@ -4,7 +4,7 @@ import { haproxyBackends, hostsFile, prometheusTargets } from './etcd/dependents
 import { kubeApiserver } from './etcd/dependents/kube-apiserver.ts'
 import { backupDrill } from './etcd/restore/drill.ts'
 import { backupList } from './etcd/backup/list.ts'
-import { backupPrune } from './etcd/backup/prune.ts'
+import { backupPrune } from './etcd/history/prune.ts'
 import { binaryCheck } from './etcd/upgrade/check.ts'
 import { logRenew } from './etcd/upgrade/log-renew.ts'
 import { binaryMatch } from './etcd/upgrade/match.ts'
@@ -24,6 +24,7 @@ import { fileRestore, fileWrite } from './custom/file-write.ts'
 import { hostRunChange, hostRunDisrupt, hostRunRead } from './custom/host-run.ts'
 import { httpRequestChange, httpRequestRead } from './custom/http-request.ts'
 import { activate, deactivate, restore, setAside } from './etcd/data/actions.ts'
+import { cancelCopy } from './etcd/data/cancel-copy.ts'
 import { copy } from './etcd/data/copy.ts'
 import { same } from './etcd/data/same.ts'
 import { backup } from './etcd/backup/backup.ts'
@@ -69,6 +70,7 @@ import { keysDiscard, keysPut, keysUndo } from './etcd/keys/put.ts'
 import { keysSince } from './etcd/keys/since.ts'
 import { keysStage } from './etcd/keys/stage.ts'
 import { changesApply } from './etcd/restore/changes-apply.ts'
+import { serviceStopServing } from './etcd/restore/stop-serving.ts'
 import { serviceStopTogether } from './etcd/restore/stop-together.ts'
 import { probeWrite } from './etcd/restore/probe-write.ts'
 import { quorumCheck } from './etcd/restore/quorum-check.ts'
@@ -128,6 +130,7 @@ const all: readonly Action[] = [
   serviceStatus,
   serviceStop,
   serviceStopTogether,
+  serviceStopServing,
   serviceStart,
   serviceStartTogether,
   serviceRestart,
@@ -169,6 +172,7 @@ const all: readonly Action[] = [
   defragment,
   alarmDisarm,
   copy,
+  cancelCopy,
   same,
   setAside,
   restore,

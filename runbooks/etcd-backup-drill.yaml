@@ -108,3 +108,4 @@ outputs:
   notCompared: ${{ steps.sent.unknown + steps.drill.notCompared + vars.notCompared }}
   version: ${{ steps.drill.version }}
   wholeUntil: ${{ vars.wholeUntil }}
+  needs: ${{ steps.drill.needs }} # What a restore onto new hosts needs besides this backup.

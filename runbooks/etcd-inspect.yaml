@@ -31,7 +31,7 @@ outputs:
   hosts: ${{ steps.survey.hostLines }}
   network: ${{ steps.survey.networkLines }}
   problems: >-
-    ${{ steps.survey.etcd.problems.size() > 0 ? steps.survey.etcd.problems :
+    ${{ steps.survey.etcd.problems.size() > 0 && !steps.survey.history.copies.exists(c, c.lost) ? steps.survey.etcd.problems :
     steps.survey.findings.map(f, f.severity == "urgent", f.message) }}
   unknown: ${{ steps.survey.unknown }}
   warnings: ${{ steps.survey.warnings }}

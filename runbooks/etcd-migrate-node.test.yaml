@@ -95,6 +95,7 @@ tests:
         - service.enable: { host: host-2 }
         - service.start: { host: host-2 }
         - etcd.inspect
+        - dir.copy.cancel: { to: host-4 }
         - etcd.binary.restore: { host: host-4 }
       never: [inventory.move]
 
@@ -131,3 +132,10 @@ tests:
     expect:
       end: waiting
       waits: [{ at: record, offers: [retry, abort], withheld: { rollback: must never be used again } }]
+
+  - name: there is no way back once a reboot has started the member on its new host
+    given:
+      service.start: { refused: host-4 is off. }
+      service.status: { stopped: false }
+    decide: [rollback: start]
+    expect: { end: waiting, never: [service.disable: { host: host-4 }, dir.deactivate] }

@@ -55,6 +55,7 @@ steps:
     uses: dir.copy
     with: { exact: false, keepSnapshot: true }
     timeout: 4h
+    undo: dir.copy.cancel # Also covers the final sync. It comes last, so a dead host cannot delay the member's start.
   - id: backup
     uses: etcd.backup
     with:

@@ -76,13 +76,13 @@ steps:
     name: accept losing the writes that exist only on ${{ vars.old.host }}
     if: steps.old.ownWrites != ""
     approve:
-      covers: { harm: disruption }
+      covers: { harm: data-loss, source: '${{ vars.old.host }}' }
       consequences:
         - kind: problem
           brief: The member on ${{ vars.old.host }} may have writes that ${{ inputs.cluster }} lacks.
           text: ${{ steps.old.ownWrites }} ${{ inputs.cluster }} is at revision ${{ steps.before.revision }}.
         - { kind: change, text: 'remove ${{ inputs.member }}.' }
-        - { kind: loss, text: Writes that exist only in this data will be lost. Their number is unknown. }
+        - { kind: loss, text: Writes that exist only in this data will be lost. }
         - { kind: undo, text: 'The removal cannot be undone, but the data directory on ${{ vars.old.host }} is kept.' }
   - if: inputs.backup
     uses: etcd.backup

@@ -81,3 +81,7 @@ tests:
       end: rolledBack
       message: etcd-2 did not become healthy
       changes: [service.enable, service.start, service.disable: { host: host-2 }]
+
+  - name: a member with writes that the cluster lacks is not started
+    given: { etcd.survey: { history: { copies: [{ kind: member, host: host-2, place: ahead }] } } }
+    expect: { end: failed, message: could overwrite writes, changes: [] }

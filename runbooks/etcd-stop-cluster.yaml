@@ -17,7 +17,7 @@ checks:
   - id: before
     uses: etcd.inspect
     with: { tolerate: [NOSPACE] }
-    else: The cluster must be healthy before all members can be stopped
+    else: The cluster must be healthy. To stop it anyway, use etcd-force-stop
 
 steps:
   - id: consent

@@ -105,7 +105,7 @@ export class RecoveryCollector {
   }
 
   #begun(action: string, undo: boolean, atMs: number, input: Fields): void {
-    if (action === 'service.stopTogether' && this.#first === undefined) this.#stopMs ??= atMs
+    if (stopsCluster(action) && this.#first === undefined) this.#stopMs ??= atMs
     if (this.#first === undefined) return
     if (!this.#started && this.#writableMs === Infinity && action.startsWith('service.start')) {
       this.#started = true
@@ -120,14 +120,13 @@ export class RecoveryCollector {
     if (action === 'recover.survey') this.#serving = output
     if (action === 'etcd.backup' && this.#serving)
       this.#serving = { ...this.#serving, knownRevision: output['revision'] }
-    const survey =
-      action === 'service.stopTogether'
-        ? lostSurveyIn('recover.survey', {
-            ...this.#serving,
-            lost: true,
-            whyRevisionUnknown: writtenUntilStop,
-          })
-        : lostSurveyIn(action, output)
+    const survey = stopsCluster(action)
+      ? lostSurveyIn('recover.survey', {
+          ...this.#serving,
+          lost: true,
+          whyRevisionUnknown: writtenUntilStop,
+        })
+      : lostSurveyIn(action, output)
     if (survey !== undefined) {
       this.#first ??= { survey, atMs }
       this.#latest = survey
@@ -276,3 +275,6 @@ export function withOutage(measured: Availability): Availability {
   }
   return { ...measured, writes: counted(measured.writes), reads: counted(measured.reads) }
 }
+
+const stopsCluster = (action: string): boolean =>
+  action === 'service.stopTogether' || action === 'service.stopServing'

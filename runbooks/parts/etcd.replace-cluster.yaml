@@ -40,6 +40,7 @@ steps:
           from: ${{ node.model }}
           initialCluster: ${{ inputs.plan.initialCluster }}
           token: ${{ inputs.plan.token }}
+          saved: ${{ inputs.plan.saved }}
           state: existing
           settings: { force-new-cluster: '' }
         undo: etcd.config.restore
@@ -56,7 +57,7 @@ steps:
         undo: dir.deactivate
       - id: allow
         uses: service.enable
-        undo: service.disable
+        undo: [uses: service.stop, uses: service.disable] # A reboot may have started etcd.
   - uses: timeline.begin
     undo: timeline.cancel
   - id: start # Start the members together, because none of them can serve without quorum.
@@ -114,8 +115,7 @@ steps:
     rescue:
       - set:
           alarm: ${{ inputs.cluster }} was restored, but a NOSPACE alarm is blocking writes. ${{ failure.message }}
-      - notify:
-          message: ${{ vars.alarm }}
+      - notify: { message: '${{ vars.alarm }}' }
   - id: probe
     if: vars.alarm == ""
     uses: etcd.probe.write

@@ -87,16 +87,17 @@ function partsOf() {
     .toSorted(
       (left, right) => right.includes('campaign') - left.includes('campaign') || (left < right ? -1 : 1),
     )
-    .flatMap((path) => (path === odd.path && !process.env.QUORATE_ODD ? oddParts() : [path]))
+    .flatMap((path) => (path in generated && !process.env.QUORATE_ODD ? partsOfFile(path) : [path]))
 }
 
-/** The generated clusters take hours, so they are split into parts. `cases` is `campaignSize` in test/odd/draw.ts. */
-const odd = { path: 'test/campaign/odd.test.ts', cases: 300, each: 25 }
+/** The generated cases take hours, so they are split into parts. The numbers are `campaignSize` and `sequenceCount`. */
+const generated = { 'test/campaign/odd.test.ts': 300, 'test/campaign/sequences.test.ts': 100 }
+const casesPerPart = 25
 
-const oddParts = () =>
+const partsOfFile = (path) =>
   Array.from(
-    { length: odd.cases / odd.each },
-    (_, at) => `${odd.path}#${at * odd.each + 1}-${(at + 1) * odd.each}`,
+    { length: generated[path] / casesPerPart },
+    (_, at) => `${path}#${at * casesPerPart + 1}-${(at + 1) * casesPerPart}`,
   )
 
 function report({ seed, done }, parts, shown) {

@@ -65,6 +65,8 @@ const rows: readonly Row[] = [
   ['etcd-finish-join', () => ({})],
   ['etcd-finish-move', (member) => ({ member })],
   ['etcd-put-back-data', () => ({})],
+  ['etcd-accept-loss', () => ({})],
+  ['etcd-restore-over', () => ({})],
   ['etcd-start-members', () => ({ members: ['etcd-9'] })],
   ['etcd-bootstrap', () => ({})],
   ['etcd-enable-tls', () => ({ soak: '200ms' })],
@@ -83,7 +85,9 @@ const repair: Row = ['etcd-replace-member', (member) => ({ member, to: 'h5', ...
 
 test('the table contains every runbook of the library', () => {
   const library = readdirSync(join(__dirname, '../../runbooks')).filter((file) => /^[^.]+\.yaml$/.test(file))
-  const tried = new Set([...rows, repair, ['etcd-stop-cluster']].map(([name]) => `${name}.yaml`))
+  const tried = new Set(
+    [...rows, repair, ['etcd-stop-cluster'], ['etcd-force-stop']].map(([name]) => `${name}.yaml`),
+  )
   expect([...tried].toSorted()).toEqual(library.toSorted())
 })
 
@@ -119,7 +123,7 @@ describe.each(sampled(faults))('a member that %s', (_what, fault) => {
 
   campaignTest('etcd-stop-cluster, after which etcd-recover starts them again', async () => {
     const inputs = { cluster: 'demo' }
-    for (const runbook of ['etcd-stop-cluster', 'etcd-recover']) {
+    for (const runbook of ['etcd-stop-cluster', 'etcd-recover', 'etcd-force-stop', 'etcd-recover']) {
       const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
       expect([verdict.kind, await endOf(await startRun(world.connection, runbook, inputs))]).toEqual([
         'ready',

@@ -144,6 +144,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'etcd/service',
     'etcd/backup',
     'etcd/changes',
+    'etcd/history',
     'etcd/data',
     'etcd/upgrade',
     'etcd/dependents',

@@ -12,6 +12,8 @@ export const recordedRuns = (store: () => Promise<Store>): RecordedRuns => ({
     }
   },
   idOf: async (key) => (await (await store()).runs({ run: key, limit: 1 })).runs[0]?.workflow,
+  latest: async (cluster, runbook) =>
+    (await (await store()).runs({ cluster, runbook, limit: 20 })).runs.map(({ run }) => run),
   async actionsOf(key) {
     const done = []
     const [record, finder] = [await store(), missingStepFinder()]

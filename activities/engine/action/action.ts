@@ -30,6 +30,8 @@ export interface RecordedRuns {
   /** The runs that have not been recorded as finished. */
   open(): Promise<readonly string[]>
   idOf(key: string): Promise<string | undefined>
+  /** The last few runs of a runbook on a cluster, newest first. */
+  latest(cluster: string, runbook: string): Promise<readonly string[]>
   /** The actions that a run has completed. */
   actionsOf(key: string): Promise<readonly { readonly action: string; readonly output: unknown }[]>
 }

@@ -8,17 +8,17 @@ import { findBandwidth } from './bandwidth.ts'
 import { noneReceived, receivedSnapshot } from './received.ts'
 import { takeFromBest } from './take-from-best.ts'
 import { backupFacts, reportedFacts } from './view.ts'
-import { storeCopies, type Storing } from './store-copies.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
+import { keepSnapshot } from './keep-snapshot.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { inspectWithData } from '../inspect/as-it-is.ts'
 import { wrongMembers } from '../inspect/judge-data.ts'
-import { removeArgv } from '../../host/files/shell-functions.ts'
+import { readSettingsToSave } from '../config/saved-settings.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 export const backup = defineAction({
   name: 'etcd.backup',
   title: 'take a verified snapshot',
-  doc: "Takes a snapshot from a healthy voting member whose data matches the majority. The snapshot is saved on that member's host or on a spare. Prefers followers to the leader, and picks the member with the least lag. The snapshot counts as a backup only after its embedded SHA-256 is verified and `etcdutl snapshot status` succeeds. Stores the backup in every backup destination in the inventory. If no destination is configured, uses backups/ in the host's work directory. One successful destination is enough; `missed` lists the destinations that failed. A copy in a bucket is verified by reading it back. A backup that goes to another host or a bucket, or is encrypted with age, is streamed through the worker's memory and never written to the worker's disk. If etcd does not authorize the member's own certificate to take a snapshot, the worker requests the snapshot instead. Writes a manifest next to the backup.",
+  doc: "Takes a snapshot from a healthy voting member whose data matches the majority. The snapshot is saved on that member's host or on a spare. Prefers followers to the leader, and picks the member with the least lag. The snapshot counts as a backup only after its embedded SHA-256 is verified and `etcdutl snapshot status` succeeds. Stores the backup in every backup destination in the inventory. If no destination is configured, uses backups/ in the host's work directory. One successful destination is enough; `missed` lists the destinations that failed. A copy in a bucket is verified by reading it back. A backup that goes to another host or a bucket, or is encrypted with age, is streamed through the worker's memory and never written to the worker's disk. If etcd does not authorize the member's own certificate to take a snapshot, the worker requests the snapshot instead. Writes a manifest next to the backup, which includes the member's settings without secrets.",
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -81,31 +81,15 @@ export const backup = defineAction({
     const bytesPerSecond = await findBandwidth(context, cluster)
     const taking = { ...asked, cluster, seen, differing, bytesPerSecond, isEncrypted: encrypt !== undefined }
     const { member, taker, places, taken } = await takeFromBest(context, taking)
-    const { path: saved, totalKey: _counted, ...measured } = taken
-    const facts: Storing['facts'] = {
-      quorate: 'backup/1',
-      cluster: name,
-      clusterId: seen.clusterId,
-      member: member.name,
-      memberId: member.id,
-      version: member.version,
-      ...measured,
-      endedAt: new Date().toISOString(),
-      run: context.run.id,
-      recipients: [...(cluster.backup?.recipients ?? [])],
-    }
-    const { copies, missed } = await storeCopies(context, places, {
+    const { id: memberId, version, raftTerm: term } = member
+    const config = await readSettingsToSave(etcdHost({ cluster, host: member.host }, context))
+    const { copies, missed } = await keepSnapshot({ context, cluster }, places, {
       from: taker,
-      bytesPerSecond: Math.ceil(bytesPerSecond / places.length),
+      bytesPerSecond,
       taken,
-      encrypt,
-      facts,
+      source: { clusterId: seen.clusterId, member: member.name, memberId, version, term, config },
       memberHosts: seen.members.flatMap(({ host, healthy }) => (healthy && host ? host : [])),
     })
-    // The unencrypted snapshot must not stay on the host that saved it, unless it is one of the copies.
-    const forget = { argv: removeArgv(saved) }
-    if (!copies.some(({ host, path }) => host === taker && path === saved))
-      await context.host(taker).job(jobKey(context, 'forget'), forget, { signal: context.signal })
     await forgetLeftovers(context, cluster, [taker, received.host].filter(Boolean))
     const [{ host, path, manifest }] = copies
     return {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { backupsToPrune, whyNothingRemoved } from './prune.ts'
+import { backupsToPrune, whyNothingRemoved } from '../history/prune.ts'
 import { type BackupManifest, newestFirst } from './manifest.ts'
 import type { Backup } from './store.ts'
 

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { savedSettings } from '../config/saved-settings.ts'
 
 /**
  * The manifest, stored as `FILE.json` next to the backup. It is written last, so a file without a manifest is not a
@@ -15,6 +16,8 @@ const stored = z.object({
   /** Storage version of the data, such as 3.6.0; "" before etcd 3.6. */
   storageVersion: z.string(),
   revision: z.int(),
+  /** The member's Raft term; absent before version 0.4.0. */
+  term: z.int().optional(),
   /** Number of keys at that revision; -1 if they could not be counted. */
   keys: z.int(),
   /** Hash of the whole database from `etcdutl snapshot status`, eight hex digits. */
@@ -44,6 +47,8 @@ const stored = z.object({
   storedBytes: z.int(),
   /** SHA-256 of that file, encrypted or not. */
   storedSha256: z.string(),
+  /** The member's settings, without secrets; absent before version 0.4.0, or if they could not be read. */
+  config: savedSettings.optional(),
   /** The age recipients that the file is encrypted to; empty if it is not encrypted. */
   recipients: z.array(z.string()),
 })

@@ -21,6 +21,8 @@ export const timelineRecord = z.object({
   /** The last revision of the parent that was restored. */
   revision: z.int(),
   run: z.string(),
+  /** Set if an operator accepted a loss: the members whose own writes were given up, as HOST/MEMBER-ID. */
+  givenUp: z.array(z.string()).optional(),
 })
 
 export type TimelineRecord = z.output<typeof timelineRecord>

@@ -87,7 +87,9 @@ export async function pruneChains(
   const files = filesAt(context, name, place.host)
   const chains = ownChains(await listChains(files, place, name), lineage)
   for (const [at, chain] of chains.entries()) {
-    const nextMs = chains[at + 1]?.startMs ?? Infinity
+    const next = chains[at + 1]
+    const nextMs = next?.startMs ?? Infinity
+    if (next && (await hasLostWrites(files, chain, next, lineage))) continue
     const own = snapshots
       .filter((one) => mayContinue(chain, one) && begunMs(one) < nextMs)
       .toSorted((a, b) => begunMs(a) - begunMs(b))
@@ -102,4 +104,11 @@ export async function pruneChains(
     for (const names of [old, spans.filter((file) => (untimedNamed(file)?.untilMs ?? Infinity) < limitMs)])
       if (names.length > 0) await files.remove(chain.directory, names)
   }
+}
+
+/** True if the cluster went back behind the end of a chain, and no restore or accepted loss has been recorded since. */
+async function hasLostWrites(files: StoredFiles, chain: Chain, next: Chain, { eras }: Lineage) {
+  if (chain.clusterId !== next.clusterId) return false
+  const [later] = await listSegments(files, chain.directory, next.from + 1, () => true)
+  return later !== undefined && later.wholeMs < next.startMs && later.wholeMs >= (eras[0]?.fromMs ?? 0)
 }

@@ -4,7 +4,7 @@ import { ifAnswered } from '../client/errors.ts'
 import { allKeys } from '../client/keyspace.ts'
 import type { StoredKey } from '../client/stored-key.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
-import { keyNames } from '../keys/staged.ts'
+import { keyNames } from '../client/key-names.ts'
 
 const mostKeys = 20
 

@@ -14,19 +14,21 @@ import { type Mounts, readMounts, pathSeen, refuseUnknownMounts, findTlsPaths } 
 import { readOwnAddresses } from './own-addresses.ts'
 import { withImageOf } from './pod-edit.ts'
 import { readRunningSettings } from './running-etcd.ts'
-import { readServiceSettings, withServiceTls } from './service-settings.ts'
+import { readServiceSettings, readEffectiveSettings, withServiceTls } from './service-settings.ts'
 import type { Found, SettingChanges, SettingValues } from '../settings/settings-text.ts'
 import { isManifest, notWritten } from '../settings/is-manifest.ts'
 import type { Changes } from '../settings/changes.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { urlsIn } from '../settings/urls.ts'
 import { mapValues } from '../../../dsl/util/json.ts'
+import { savedHost, type SavedSettings } from './saved-settings.ts'
 
 /** The input of `etcd.config.write`. */
 export interface ConfigAsked {
   readonly member: string
   readonly host: string
   readonly from?: string | undefined
+  readonly saved?: SavedSettings | undefined
   readonly initialCluster?: string | undefined
   readonly state: 'new' | 'existing'
   readonly token?: string | undefined
@@ -43,7 +45,7 @@ export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: 
   const here = to.remote
   const [before, model, bind, mounts] = await Promise.all([
     readConfig(here, to.layout),
-    asked.from ? readModel(etcdHost({ cluster, host: asked.from }, context)) : undefined,
+    readModel(to, asked),
     readOwnAddresses(here, to.layout.address),
     readMounts(here, to.layout),
   ])
@@ -148,18 +150,28 @@ export function asChanges(settings: Changes): SettingChanges {
 }
 
 interface Model {
+  /** "" if the settings come from a backup. */
   readonly text: string
   readonly settings: SettingValues
   readonly of: EtcdHost
 }
 
-async function readModel(of: EtcdHost): Promise<Model> {
+async function readModel(to: EtcdHost, { from, saved }: ConfigAsked): Promise<Model | undefined> {
+  if (saved?.host)
+    return { text: '', of: savedHost(saved, to), settings: new Map(Object.entries(saved.settings)) }
+  if (!from) return undefined
+  const of = etcdHost({ cluster: to.cluster, host: from }, to.context)
   const { name, remote: host, layout } = of
-  const text = await readConfig(host, layout)
+  const [text, elsewhere] = await Promise.all([
+    readConfig(host, layout),
+    from === to.name ? [] : readEffectiveSettings(host, layout),
+  ])
   if (text === undefined)
-    throw new ActionError(`${name} has no configuration file ${layout.config.path} to use as a template.`)
+    throw new ActionError(
+      `${name} has no configuration file ${layout.config.path} to use as a template. Create it, or copy it from another member.`,
+    )
   const written = naming(host, layout, () => settingsIn(formatOf(layout, text), text))
-  return { text, of, settings: await withServiceTls(host, layout, written) }
+  return { text, of, settings: new Map([...elsewhere, ...(await withServiceTls(host, layout, written))]) }
 }
 
 interface Start {
@@ -185,11 +197,11 @@ function startingText(own: string | undefined, { name, layout }: EtcdHost, model
     throw notEditable(
       `${path} on ${name} is in the kubelet's static pod directory. Set "config" to a different path in the inventory.`,
     )
-  if (model && model.of.layout.config.format === format) return { text: model.text, of: model.of }
+  if (model?.text && model.of.layout.config.format === format) return { text: model.text, of: model.of }
   if (format === 'environment' || format === 'yaml') return { text: '', ...(model && { of: model.of }) }
   const kind = { unit: 'systemd unit', script: 'start script', manifest: 'manifest' }[format]
   throw notEditable(
-    `There is no ${kind} ${path} on ${name}, and none on ${model?.of.name ?? 'another host'} to use as a template. Create one that starts etcd.`,
+    `There is no ${kind} ${path} on ${name}, and none on ${model?.of.name ?? 'another host'} to use as a template. Create one that starts etcd${format === 'manifest' ? ', for example with kubeadm init phase etcd local' : ''}.`,
   )
 }
 

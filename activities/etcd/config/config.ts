@@ -13,6 +13,7 @@ import {
 import { shellScript } from '../../common/shell-script.ts'
 import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
 import { readOutput } from '../host/ask.ts'
+import { savedSettings } from './saved-settings.ts'
 
 const written = z.strictObject({
   path: z.string().describe('Path of the configuration file'),
@@ -38,6 +39,9 @@ export const configWrite = defineAction({
       .string()
       .optional()
       .describe("A host whose file is used as a template, such as the member's previous host. Default: none"),
+    saved: savedSettings
+      .optional()
+      .describe('Settings from a backup, as recover.plan returns them. They replace `from`'),
     initialCluster: z
       .string()
       .optional()
@@ -57,7 +61,8 @@ export const configWrite = defineAction({
     const { text, format, before } = await planConfig(host.cluster, asked, context)
     const missing = await findMissingCertificates(host, settingsIn(format, text))
     if (missing) await makeCertificates(host, missing)
-    const template = before === undefined && host.layout.config.format !== 'manifest' && asked.from
+    const template =
+      before === undefined && host.layout.config.format !== 'manifest' && !asked.saved?.host && asked.from
     const rights = template ? await readRights(etcdHost({ ...asked, host: template }, context)) : ''
     return write(host, text, before, rights)
   },

@@ -54,6 +54,8 @@ const matching = [
 /** Settings that are copied only if the host lacks them, because they can depend on its resources, paths or version. */
 const inherited = [quota, 'snapshot-count', 'auth-token', 'feature-gates']
 
+export const isClusterWide = (flag: string): boolean => [...matching.flat(), ...inherited].includes(flag)
+
 /** 0 selects the default, and a negative value disables the quota. Source: etcd 3.6, server/storage/quota.go. */
 export function quotaOf(settings: SettingValues): number {
   const bytes = Number(settings.get(quota) ?? 0)

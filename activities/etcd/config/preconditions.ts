@@ -43,7 +43,7 @@ export const memberConfigurable: Precondition<OnHost & ConfigAsked> = {
   name: 'config-editable',
   requires:
     "The host or the template host has a configuration file that the member's settings can be written to. Nothing else on the host conflicts with those settings.",
-  inputs: ['cluster', 'member', 'host', 'from', 'state', 'settings'],
+  inputs: ['cluster', 'member', 'host', 'from', 'saved', 'state', 'settings'],
   establishedBy: makeTheFile,
   check: (asked, context) => {
     // Use a placeholder: the members may not be known yet, and the member list does not affect this check.

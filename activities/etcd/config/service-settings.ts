@@ -1,9 +1,10 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { isTlsSetting, peersUseTls } from './model-settings.ts'
+import { isClusterWide, isTlsSetting, peersUseTls } from './model-settings.ts'
 import { valuesOf, type SettingValues, type FoundSettings } from '../settings/settings-text.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { attemptSettings } from './config-file.ts'
+import { readRunningSettings } from './running-etcd.ts'
 
 /** Returns the settings that the service manager adds to those in the host's configuration file. */
 export async function readServiceSettings(
@@ -33,4 +34,17 @@ export async function withServiceTls(
     ([flag, { open }]) => isTlsSetting(flag) && !open,
   )
   return new Map([...valuesOf(new Map(found)), ...written])
+}
+
+/**
+ * Returns the cluster-wide settings, including those that a member gets from elsewhere than its file, such as a drop-in or its command
+ * line. They come from the running etcd or, if it is stopped, from its service.
+ */
+export async function readEffectiveSettings(host: RemoteHost, layout: EtcdLayout): Promise<SettingValues> {
+  const [running, service] = await Promise.all([
+    readRunningSettings(host, layout.dataDir),
+    readServiceSettings(host, layout),
+  ])
+  const found = [...(running ?? service)].filter(([flag, { open }]) => isClusterWide(flag) && !open)
+  return valuesOf(new Map(found))
 }

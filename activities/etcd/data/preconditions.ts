@@ -14,6 +14,7 @@ const inputs = ['cluster', 'host']
 export const stoppingActions = [
   'service.stop',
   'service.stopTogether',
+  'service.stopServing',
   'etcd.member.remove',
   'etcd.member.withdraw',
   'host.run.change',

@@ -69,3 +69,13 @@ test('the size of the chunks does not affect the result', () => {
     { numRuns: 50 },
   )
 })
+
+test.each([
+  ['a later leader', [entry(3, 101)], ['2/100', '3/101']],
+  ['a snapshot from the leader', [record(5, field(1, 102)), state(3, 102)], ['2/100']],
+  ['a commit beyond the log', [state(3, 500)], ['2/100']],
+])('%s replaces the uncommitted entries', (_, later, kept) => {
+  const reader = walReader(path)
+  reader.take(Buffer.concat([entry(2, 100), state(2, 100), entry(2, 101), entry(2, 102), ...later, zeros]))
+  expect(reader.entries.map(({ term, index }) => `${term}/${index}`)).toEqual(kept)
+})

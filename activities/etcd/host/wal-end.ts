@@ -1,7 +1,6 @@
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readBytes } from '../../host/ssh/streams.ts'
-import { shellScript } from '../../common/shell-script.ts'
 import { fieldsOf, frameAt, recordOf } from './wal-head.ts'
 import { askScript } from './ask.ts'
 
@@ -15,18 +14,42 @@ export interface WalEnd {
   readonly commit: number
 }
 
+export interface WalEntry {
+  readonly term: number
+  readonly index: number
+  readonly changesMembers: boolean
+  /** The request, which contains users' keys and values. */
+  readonly data: Buffer
+}
+
+/** One file of a write-ahead log. Its entries up to `end.commit` are committed. */
+export interface WalSegment {
+  readonly end: WalEnd
+  readonly entries: readonly WalEntry[]
+}
+
 /** Reads the end of the WAL in a directory. Throws `ActionError` if there is no WAL. */
-export async function readWalEnd(host: RemoteHost, log: string, signal: AbortSignal): Promise<WalEnd> {
-  const { code, stdout } = await askScript(host, newestScript, [log])
-  const path = stdout.trim()
-  if (code !== 0 || path === '') throw new ActionError(`${log} on ${host.name} contains no WAL.`)
+export const readWalEnd = async (host: RemoteHost, log: string, signal: AbortSignal): Promise<WalEnd> =>
+  (await readWalSegment(host, log, signal)).end
+
+/** Reads the segment that is closest to an index, by default the newest. Throws `ActionError` if there is no WAL. */
+export async function readWalSegment(
+  host: RemoteHost,
+  log: string,
+  signal: AbortSignal,
+  index = Infinity,
+): Promise<WalSegment> {
+  const paths = (await askScript(host, segmentsScript, [log])).stdout.split('\n').filter(Boolean)
+  const path = paths.findLast((one) => indexBefore(one) < index) ?? paths[0]
+  if (path === undefined) throw new ActionError(`${log} on ${host.name} contains no WAL.`)
   const reader = walReader(path)
   await readBytes(host, ['cat', '--', path], reader.take, signal)
-  return reader.end()
+  return { end: reader.end(), entries: reader.entries }
 }
 
 /** Parses a segment in chunks. `take` returns false after the last record. */
 export function walReader(path: string) {
+  const entries: WalEntry[] = []
   let rest = Buffer.alloc(0)
   let over = false
   let end: WalEnd = { term: 0, index: indexBefore(path), commit: 0 }
@@ -37,7 +60,7 @@ export function walReader(path: string) {
       while (!over) {
         const frame = frameAt(rest, at)
         if (frame === 'more') break
-        const next = frame === 'end' ? undefined : withRecord(end, frame.bytes)
+        const next = frame === 'end' ? undefined : withRecord(end, frame.bytes, entries)
         if (frame === 'end' || next === undefined) over = true
         else [end, at] = [next, frame.next]
       }
@@ -45,6 +68,7 @@ export function walReader(path: string) {
       return !over
     },
     end: () => end,
+    entries,
   }
 }
 
@@ -54,25 +78,45 @@ function indexBefore(path: string): number {
   return index === undefined ? 0 : Math.max(0, Number.parseInt(index, 16) - 1)
 }
 
-const kinds = { entry: 2n, state: 3n, others: [1n, 4n, 5n] } as const
+const kinds = { entry: 2n, state: 3n, snapshot: 5n, others: [1n, 4n] } as const
 
-/** Applies a record to the log position. Returns undefined for an incomplete record, which marks the end of the log. */
-function withRecord(end: WalEnd, frame: Buffer): WalEnd | undefined {
+const noData = Buffer.alloc(0)
+
+/**
+ * Applies a record to the log position and to `entries`. Returns undefined for an incomplete record, which marks the
+ * end of the log. An entry replaces those from its index on, and a snapshot from the leader replaces the uncommitted
+ * ones. Source: etcd 3.6, `WAL.ReadAll` in server/storage/wal/wal.go; go.etcd.io/raft, `raftLog.restore`.
+ */
+function withRecord(end: WalEnd, frame: Buffer, entries: WalEntry[]): WalEnd | undefined {
   const { type, data } = recordOf(frame)
-  if (typeof type !== 'bigint') return undefined
-  if (type === kinds.entry && data) {
-    const fields = fieldsOf(data)
-    return { ...end, term: number(fields.get(2)), index: number(fields.get(3)) }
+  if (kinds.others.some((other) => other === type)) return end
+  if (!data && type !== kinds.snapshot) return undefined
+  const fields = fieldsOf(data ?? noData)
+  const dropAfter = (last: number) =>
+    void (entries.length = entries.findLastIndex(({ index }) => index <= last) + 1)
+  if (type === kinds.entry) {
+    const [term, index, request] = [number(fields.get(2)), number(fields.get(3)), fields.get(4)]
+    dropAfter(index - 1)
+    entries.push({
+      term,
+      index,
+      changesMembers: number(fields.get(1)) !== 0,
+      data: Buffer.isBuffer(request) ? request : noData,
+    })
+    return { ...end, term, index }
   }
-  if (type === kinds.state && data) return { ...end, commit: number(fieldsOf(data).get(3)) }
-  return kinds.others.some((other) => other === type) ? end : undefined
+  if (type === kinds.state) {
+    const commit = number(fields.get(3))
+    if (commit > end.index) dropAfter(end.commit)
+    return { ...end, commit }
+  }
+  if (type !== kinds.snapshot) return undefined
+  if (number(fields.get(1)) > end.commit) dropAfter(end.commit)
+  return end
 }
 
 function number(field: bigint | Buffer | undefined): number {
   return typeof field === 'bigint' ? Number(field) : 0
 }
 
-const newestScript = String.raw`${shellScript('etcd/host/newest-segment-function.sh')}
-newest_in "$1"
-printf '%s\n' "$newest"
-`
+const segmentsScript = String.raw`for segment in "$1"/*.wal; do [ ! -f "$segment" ] || printf '%s\n' "$segment"; done`

@@ -7,8 +7,9 @@ import { measureSize } from '../../host/inspect/room.ts'
 import { inTransactions, type Keyspace, type KeyWrite } from '../client/keyspace.ts'
 import type { StoredKey } from '../client/stored-key.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
-import { keyNames, readStaged, stagedDirectory, type StagedKeys, notStaged } from './staged.ts'
+import { readStaged, stagedDirectory, type StagedKeys, notStaged } from './staged.ts'
 import { durableFunctions } from '../../host/files/shell-functions.ts'
+import { keyNames } from '../client/key-names.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),

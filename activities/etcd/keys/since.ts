@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { allKeys } from '../client/keyspace.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
-import { keyNames } from './staged.ts'
+import { keyNames } from '../client/key-names.ts'
 
 export const keysSince = defineAction({
   name: 'keys.since',

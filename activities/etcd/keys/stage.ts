@@ -14,8 +14,9 @@ import { changesOf } from '../changes/changes-of.ts'
 import { changesDecryptable } from '../restore/changes-apply.ts'
 import { scratchLimitMs, withScratchEtcd } from '../restore/scratch.ts'
 import { isBeingDeleted, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
-import { keyNames, maxKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
+import { maxKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
 import { durableFunctions } from '../../host/files/shell-functions.ts'
+import { keyNames } from '../client/key-names.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),

@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import { jsonIn } from '../../common/as-json.ts'
 import { RefusedError } from '../../common/failure.ts'
@@ -54,20 +53,3 @@ export async function readStaged(
 }
 
 export const notStaged = (why: string) => new RefusedError(why, { precondition: 'keys-staged' })
-
-const mostNamed = 20
-
-/** Formats the first few keys for display. */
-export function keyNames(keys: readonly { readonly key: Buffer }[]): string[] {
-  const names = keys.slice(0, mostNamed).map(({ key }) => keyText(key))
-  return keys.length > mostNamed ? [...names, `${keys.length - mostNamed} more`] : names
-}
-
-/** Formats a key. Escapes binary keys and shows both ends of long ones, so that different keys look different. */
-function keyText(key: Buffer): string {
-  const textOf = (part: Buffer) =>
-    isUtf8(key)
-      ? JSON.stringify(part.toString())
-      : `"${part.toString('latin1').replace(/[^ !#-[\]-~]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)}"`
-  return key.length <= 200 ? textOf(key) : `${textOf(key.subarray(0, 120))} … ${textOf(key.subarray(-80))}`
-}

@@ -7,9 +7,14 @@ import { readDataDirectories } from '../host/data-directories.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { readWalEnd } from '../host/wal-end.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
-import { isContinued, type LiveCluster, whyNeeded } from './judge.ts'
+import { isContinued, type LeftoverFacts, type LiveCluster, whyNeeded } from './judge.ts'
 import { readLeftovers } from './read.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import { backupLocations, findBackups } from '../backup/store.ts'
+import { findLostBackups } from '../history/lost-backups.ts'
+import { withLogEvidence } from '../history/member-data.ts'
+import { placeOf } from '../history/place.ts'
+import { servingHost } from '../history/served.ts'
 
 /**
  * Finds the leftovers on a cluster's hosts and determines which are still needed. Throws if the audit log cannot be
@@ -41,13 +46,37 @@ export async function findLeftovers(context: ActionContext, clusterName: string,
     }),
   )
   const read = hosts.flatMap((host) => ('value' in host ? [{ name: host.name, ...host.value }] : []))
-  const all = read.flatMap(({ found }) => found)
+  const listed = read.flatMap(({ found }) => found)
+  const serving = live.healthy ? servingHost({ context, cluster }, seen) : undefined
+  const all = serving ? await withPlaces(serving, listed, live) : listed
   return {
     all: all.map((one) => ({ ...one, needed: whyNeeded(one, all, live) })),
     /** For each host that was read: the keys of the runs that may be active. */
     openOn: new Map(read.map(({ name, openHere }) => [name, openHere])),
     unknown: hosts.flatMap((host) => ('why' in host ? [`${host.name} could not be read: ${host.why}`] : [])),
   }
+}
+
+/** Places the directories that have the live cluster's IDs, because a cluster that started again has the same ones. */
+async function withPlaces<Facts extends LeftoverFacts>(
+  serving: EtcdHost,
+  all: readonly Facts[],
+  live: LiveCluster,
+) {
+  if (!all.some((one) => isContinued(one, live))) return all
+  const { context, cluster } = serving
+  const found = await findBackups(context, cluster.name, backupLocations(cluster, context))
+  const { served, lost } = await findLostBackups(serving, found)
+  const placed: Facts[] = []
+  for (const one of all) {
+    const { host, path, holds } = one
+    const data = holds?.identity &&
+      isContinued(one, live) && { host, path, wal: holds.log, ...holds.identity }
+    placed.push(
+      data ? { ...one, place: placeOf(await withLogEvidence(serving, data), served, lost.length > 0) } : one,
+    )
+  }
+  return placed
 }
 
 interface Known {

@@ -1,6 +1,7 @@
 import type { DataDirectory } from '../host/data-directories.ts'
 import type { WalEnd } from '../host/wal-end.ts'
 import type { LeftEntry } from './read.ts'
+import type { HistoryPlace } from '../history/place.ts'
 
 /** The reasons for keeping a leftover. */
 export const reasonsToKeep = {
@@ -28,6 +29,8 @@ export interface LeftoverFacts extends LeftEntry {
   readonly end?: WalEnd | undefined
   /** True if the run removed the member while the cluster had quorum, and found no writes that only this member had. */
   readonly wasRemoved: boolean
+  /** Its place in the history of the live cluster. Only determined if its IDs are those of the live cluster. */
+  readonly place?: HistoryPlace | undefined
 }
 
 export interface LiveCluster {
@@ -51,7 +54,8 @@ export function whyNeeded(
   if (holds?.partial || holds?.open !== 'no') return 'unreadable'
   if (one.isIncomplete) return undefined
   if (holds.identity === undefined) return 'unreadable'
-  if (isContinued(one, live)) return undefined
+  if (isContinued(one, live))
+    return ['same', 'behind', undefined].includes(one.place) ? undefined : 'last-copy'
   return all.some((other) => covers(other, one)) ? undefined : 'last-copy'
 }
 
@@ -69,7 +73,7 @@ function covers(one: LeftoverFacts, other: LeftoverFacts): boolean {
   return ahead === 0 ? `${one.host}:${one.holds?.path}` < `${other.host}:${other.holds?.path}` : ahead > 0
 }
 
-/** True if the live cluster's history continues from this data. */
+/** True if the IDs suggest that the live cluster's history continues from this data. */
 export const isContinued = (
   { holds, wasRemoved }: Pick<LeftoverFacts, 'holds' | 'wasRemoved'>,
   live: LiveCluster,

@@ -3,13 +3,21 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { findHostsThatReach, whyNoAnswer } from '../inspect/reached-by.ts'
 import type { Answer } from '../../common/answer.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
-import { readDataDirectories } from '../host/data-directories.ts'
+import { type DataDirectory, readDataDirectories } from '../host/data-directories.ts'
 import { type ServiceFacts, readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import { failureOf } from '../client/errors.ts'
 import { type Inspection, yesNoUnknown } from '../inspect/inspection.ts'
 import { isRejection } from '../inspect/serving.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
+import { backupLocations, findBackups } from '../backup/store.ts'
+import { copyText } from '../history/copy.ts'
+import { findLostBackups } from '../history/lost-backups.ts'
+import { isGivenUp, placeMember, withLogEvidence } from '../history/member-data.ts'
+import { hasOwnWrites } from '../history/place.ts'
+import { servingHost } from '../history/served.ts'
+import { inspectWithData } from '../inspect/as-it-is.ts'
+import { sentences } from '../messages/finding.ts'
 
 export const memberDown = defineAction({
   name: 'etcd.member.down',
@@ -59,24 +67,55 @@ export const memberDown = defineAction({
     ownWrites: '',
     ...given,
   }),
-  timeoutMs: 120_000,
+  timeoutMs: 15 * 60_000,
   run: async ({ cluster: name, member }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const host = hostOfMember(cluster, member)
-    const [answers, { own, dataOf }, reachedFrom, seen] = await Promise.all([
+    const [answers, { own, data }, reachedFrom, seen] = await Promise.all([
       answersItself(context, name, host),
       lookOnHost(etcdHost({ cluster, host }, context)),
       findHostsThatReach(context, cluster, host),
       inspectMembers(context, name),
     ])
     const stray = answers && seen.strays.includes(member)
+    const history = await examineHistory(etcdHost({ cluster, host }, context), member, own, data)
     return {
       host,
       ...judgeDown({ member, host, answers, stray, own, reachedFrom }),
-      ownWrites: whyOwnWrites(seen, member, dataOf),
+      ownWrites: history.isAccepted
+        ? ''
+        : sentences(whyOwnWrites(seen, member, data?.identity?.clusterId), history.text),
     }
   },
 })
+
+/** Places the data of a member that is not healthy. `text` is "" unless it may have writes that the cluster lacks. */
+async function examineHistory(target: EtcdHost, member: string, own: StateOnHost, directory?: DataDirectory) {
+  const { name: host, cluster, context, layout } = target
+  const none = { text: '', isAccepted: false }
+  if (own.kind === 'answers' && (directory?.empty ?? true)) return none
+  const { withData: seen } = await inspectWithData(context, cluster.name, ['NOSPACE'])
+  const [serving, view] = [servingHost(target, seen), seen.byName[member]]
+  if (!serving || !view || view.healthy) return none
+  const places = backupLocations(cluster, context).filter(
+    (one) => one.host !== host || own.kind === 'answers',
+  )
+  const [found, data] = await Promise.all([
+    findBackups(context, cluster.name, places),
+    withLogEvidence(serving, {
+      host,
+      path: layout.dataDir,
+      wal: directory?.log ?? '',
+      ...(directory?.identity ?? { clusterId: seen.clusterId, memberId: view.id }),
+      ...(view.reachable && { revision: view.revision }),
+    }),
+  ])
+  const { served, lost } = await findLostBackups(serving, found)
+  const copy = placeMember(data, served, lost)
+  const doubt = `${cluster.name} has lost committed writes, and ${copyText(copy)} could not be compared with it.`
+  const text = hasOwnWrites(copy) ? `${cluster.name} does not continue ${copyText(copy)}.` : ''
+  return { text: copy.place === 'unknown' ? doubt : text, isAccepted: isGivenUp(found, served, data) }
+}
 
 /**
  * Explains why a member may have writes that its cluster lacks, or returns "". `dataOf` is the cluster ID stored in the
@@ -156,7 +195,7 @@ async function lookOnHost({ remote, layout }: EtcdHost) {
   try {
     const directories = await readDataDirectories(remote, layout)
     const facts = await readServiceFacts(remote, layout, directories)
-    return { own: { kind: 'answers', facts }, dataOf: directories.inPlace?.identity?.clusterId } as const
+    return { own: { kind: 'answers', facts }, data: directories.inPlace } as const
   } catch (error) {
     return { own: { kind: 'silent', why: whyNoAnswer(error) } } as const
   }

@@ -1,6 +1,7 @@
 import { typed } from '../../host/ssh/quote.ts'
 import { ofAnswers } from './answers.ts'
 import { type Evidence, type Finding, type FindingRemedy } from './finding.ts'
+import { ofHistory } from './history.ts'
 import { ofHosts } from './hosts.ts'
 import { ofInventory } from './inventory.ts'
 import { ofDownMembers, ofMembership } from './members.ts'
@@ -10,6 +11,7 @@ import { ofSpace, ofVersions } from './upkeep.ts'
 
 /** All finding codes, grouped by their heading in the docs. Never rename a code. */
 export const groups = {
+  History: ofHistory,
   Quorum: ofQuorum,
   'Members that are down': ofDownMembers,
   'Membership and data': ofMembership,
@@ -21,6 +23,7 @@ export const groups = {
 }
 
 const messages = {
+  ...ofHistory,
   ...ofQuorum,
   ...ofDownMembers,
   ...ofMembership,

@@ -68,6 +68,11 @@ export const ofHosts = {
       return `${they(closedFrom, 'is', 'are')} unable to reach the peer port of ${host}, ${advice}.`
     },
   ),
+  'peer-packets-dropped': message(
+    'Small packets reach the peer port of a member, but large ones do not.',
+    ({ member, paths }: Member & { paths: Hosts }) =>
+      `Large packets are dropped ${list(paths)}, so ${member} can exchange heartbeats but not data. Compare the MTU of the hosts (ip link) with that of every tunnel and switch between them, and allow ICMP "fragmentation needed" messages.`,
+  ),
   'peer-name-unresolved': message(
     'The host name in the peer URL of a member does not resolve.',
     ({ host, name, from }: Host & { name: string; from: Hosts }) =>

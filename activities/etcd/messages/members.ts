@@ -29,9 +29,9 @@ export const ofDownMembers = {
         ? `It was fenced by run ${fencedBy}. If that run is still active, let it finish (see quorate runs).`
         : '',
   ),
-  'member-fenced': down(
-    'etcd is stopped and fenced, but not by a run.',
-    () => 'It was fenced manually. Find out why.',
+  'member-fenced': down<{ masked: boolean | undefined }>(
+    'etcd is stopped and fenced, but not by a run, or its systemd unit is masked.',
+    ({ masked }) => `${masked ? 'Its systemd unit is masked' : 'It was fenced manually'}. Find out why.`,
   ),
   'member-start-blocked': down<{ obstacles: string }>(
     'Something on the host prevents etcd from starting, such as file permissions or a port in use.',
@@ -149,6 +149,11 @@ export const ofMembership = {
     ({ why }: OnHost & { why: string }) =>
       `${why}. Client writes to that member are not in this cluster. They are preserved when its data directory is moved aside.`,
   ),
+  'member-has-other-writes': message(
+    'The data of a member has committed writes that the cluster lacks, so the member cannot rejoin.',
+    ({ member, copy }: OnHost & { copy: string }) =>
+      `${member} has a different history from the cluster, which does not continue ${copy}. It must not serve in this cluster with that data.`,
+  ),
   'member-wal-deleted': message(
     'The write-ahead log of a running member was deleted.',
     ({ member }: OnHost) =>
@@ -167,6 +172,11 @@ export const ofMembership = {
         `${e.host} has initial-cluster-state=${e.state}, which makes etcd form a new cluster. A joining member needs "existing" and an empty data directory.`,
       'If a run added it, let that run finish (see quorate runs).',
     ),
+  ),
+  'voter-never-started': message(
+    'A cluster without quorum has a voting member that was added but never started.',
+    ({ id, peerUrls }: { id: string; peerUrls: readonly string[] }) =>
+      `A voting member was added but never started (${id}, for ${list(peerUrls)}), and it counts toward the quorum. Starting etcd at that address, with initial-cluster-state=existing and no data, may bring quorum back without a restore.`,
   ),
   'member-removed': message(
     'The inventory lists a member that has been removed from the cluster.',

@@ -26,7 +26,7 @@ export const ofQuorum = {
   'cluster-split': message(
     'The members have formed separate clusters. Only an operator can decide which cluster has the data to keep.',
     ({ cluster, clusters }: { cluster: string; clusters: Hosts }) =>
-      `The members of ${cluster} have split into separate clusters, for example because each was restored or started separately: ${list(clusters)}. Writes to one are not in the others and cannot be merged. Decide whose data to keep, and save anything you need from the others with etcdctl. Then stop etcd on the hosts of the other clusters and inspect again.`,
+      `The members of ${cluster} have split into separate clusters, for example because each was restored or started separately: ${list(clusters)}. Writes to one are not in the others and cannot be merged. Decide whose data to keep. The command names the host with the highest revision.`,
   ),
   'quorum-unknown': lost<{ detail: string }>(
     'Members may still be serving other clients.',
@@ -46,6 +46,11 @@ export const ofQuorum = {
     'An interrupted restore moved the data aside but did not replace it.',
     ({ hosts }) =>
       `A restore was interrupted after it moved aside the data on ${list(hosts)}. If its run is still active, let it finish (see quorate runs).`,
+  ),
+  'quorum-history-differs': lost<{ best: string; others: Hosts }>(
+    'The members and backups have different histories, so starting the members would lose committed writes.',
+    ({ best, others }) =>
+      `Do not start the members, because ${best} does not continue ${others.join(' or ')}. Members may have started empty or from old data.`,
   ),
   'quorum-members-stopped': lost<{ hosts: Hosts }>(
     'Enough members have their data and only need to be started.',

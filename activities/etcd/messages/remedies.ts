@@ -36,6 +36,10 @@ const clauses = {
     'recover with etcd-recover, which shows what would be lost and asks before it replaces any data',
   'kubernetes-restore':
     'use kubernetes-restore, which shows what would be lost and asks before it replaces any data',
+  'etcd-restore-over':
+    'restore the data with etcd-restore-over, which asks first and backs up what is being served',
+  'etcd-force-stop': 'back up and stop the cluster with etcd-force-stop',
+  'etcd-accept-loss': 'otherwise, record the loss with etcd-accept-loss',
   'etcd-readdress': 'update the addresses with etcd-readdress',
   'etcd-renew-certificates':
     'replace the certificates with etcd-renew-certificates. DIRECTORY must contain one subdirectory of new files for each host',

@@ -12,7 +12,7 @@ import { readPeerMembership } from '../config/peer-membership.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { measureClockOffset } from '../host/facts.ts'
-import { readWalEnd } from '../host/wal-end.ts'
+import { readWalSegment } from '../host/wal-end.ts'
 import type { Identity } from '../host/wal-head.ts'
 import { readFence } from '../managers/fence-note.ts'
 import { readLastStart, readLeaderLoss } from '../managers/last-start.ts'
@@ -140,7 +140,7 @@ async function readSecrets(host: RemoteHost, { backup }: Cluster, places: Leftov
 }
 
 async function readConfiguration({ remote, layout }: EtcdHost, settings: LeftoverPlaces['settings']) {
-  if (settings === undefined) return {}
+  if (settings === undefined) return { unconfigured: true }
   const [files, walElsewhere] = await Promise.all([
     readCertificates(remote, layout, settings),
     whyLogElsewhere(remote, layout, settings),
@@ -154,6 +154,7 @@ async function readConfiguration({ remote, layout }: EtcdHost, settings: Leftove
     advertised: settings.get('initial-advertise-peer-urls')?.split(',') ?? [],
     joinsAs: settings.get('initial-cluster-state') ?? 'new',
     walElsewhere,
+    unconfigured: !settings.has('name') && !settings.has('listen-peer-urls'),
   }
 }
 
@@ -180,9 +181,10 @@ export async function readStoppedData(target: EtcdHost, seen: ObservedHost): Pro
     return { dataError: `Could not determine whether a process is using ${path} on ${host.name}.` }
   if (seen.walElsewhere !== '') return { dataError: seen.walElsewhere }
   if (seen.memberId === '') return { damage: `${path} on ${host.name} has no readable write-ahead log.` }
-  const end = await attempt(() => readWalEnd(host, seen.wal, context.signal))
-  if ('why' in end) return { dataError: end.why }
+  const newest = await attempt(() => readWalSegment(host, seen.wal, context.signal))
+  if ('why' in newest) return { dataError: newest.why }
+  const log = { walEnd: newest.value.end, segment: newest.value }
   const read = await attempt(() => readDatabase({ host, layout, path }))
-  if ('why' in read) return { walEnd: end.value, dataError: read.why }
-  return { walEnd: end.value, ...('damage' in read.value ? read.value : { database: read.value }) }
+  if ('why' in read) return { ...log, dataError: read.why }
+  return { ...log, ...('damage' in read.value ? read.value : { database: read.value }) }
 }

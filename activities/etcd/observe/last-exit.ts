@@ -10,6 +10,8 @@ import { logOf } from '../../host/files/names.ts'
 import { jobsDirectory } from '../../host/ssh/job.ts'
 import type { ObservedHost } from './observation.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
+import { bytesText } from '../../../dsl/util/duration.ts'
+import { systemdUnitOf } from '../managers/systemd.ts'
 
 /** Determines how the etcd of an unresponsive member exited, and whether it is in a crash loop. */
 export async function examineLastExit(target: EtcdHost, before: ObservedHost): Promise<ObservedHost> {
@@ -33,7 +35,21 @@ export async function examineLastExit(target: EtcdHost, before: ObservedHost): P
   if (service !== 'running' && ['unknown', 'noEnd', 'fatal'].includes(lastStart.cause))
     lastStart = (await inOwnFile(target)) ?? lastStart
   if (service !== 'running' && !hasFailed(lastStart)) lastStart = (await failedStart(target)) ?? lastStart
+  if (lastStart.cause === 'outOfMemory') lastStart = await withMemoryLimit(target, lastStart)
   return { ...before, service, lastStart }
+}
+
+/** Names the unit's memory limit, if it has one. Source: systemd.resource-control(5), MemoryMax and MemoryLimit. */
+async function withMemoryLimit({ remote, layout }: EtcdHost, exit: LastStart): Promise<LastStart> {
+  const unit = systemdUnitOf(layout.service)
+  if (unit === undefined) return exit
+  const argv = ['systemctl', 'show', '--property=MemoryMax,MemoryLimit', unit]
+  const [, name, bytes] = /^(\w+)=(\d{1,15})$/m.exec((await remote.exec({ reads: true, argv })).stdout) ?? []
+  if (name === undefined) return exit
+  return {
+    ...exit,
+    text: `${exit.text} ${unit} has ${name} set to ${bytesText(Number(bytes))}. Raise that limit.`,
+  }
 }
 
 /** Reads the file in `log-outputs`. With that setting, the service manager sees none of etcd's log lines. */

@@ -81,7 +81,7 @@ export function judgeMove(
   if (runsThere && runsHere)
     return move(
       'unknown',
-      `etcd is running with the data of ${name} on both hosts. Stop it on one of them immediately.`,
+      `etcd is running with the data of ${name} on both hosts, as after cloning a machine. Stop it on ${member.peerHost === to.host ? from.host : to.host} immediately: the other members do not connect to it there.`,
     )
   const leaveOut = !from.reachable || (from.data !== 'none' && from.memberId !== id)
   const finish = (why: string) =>

@@ -7,6 +7,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { partsOf } from '../client/way.ts'
 import type { NetworkPath, Observation, ObservedHost } from './observation.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 type Target = Port & { readonly to: string }
 
@@ -31,11 +32,14 @@ export async function observeNetwork(
     return used.length > 0 ? used.map((url) => ({ ...url, to })) : [{ to, address, port }]
   }
   const targets = (await Promise.all(Object.entries(cluster.members).map(targetsOf))).flat()
+  const isAiling = (host: string) =>
+    etcd.members.some((one) => one.host === host && one.reachable && !one.healthy)
   const all = await Promise.all(
     [...hosts.values()].map(async (observed) => {
       const { host, reachable, leftOut } = await observed
       if (!reachable || leftOut) return { ways: [], unknown: [] }
-      const tested = await attempt(() => testFrom(context.host(host), targets))
+      const suspects = targets.filter(({ to }) => to !== host && (isAiling(to) || isAiling(host)))
+      const tested = await attempt(() => testFrom(context.host(host), targets, suspects))
       return 'why' in tested
         ? { ways: [], unknown: [`Could not check the network on ${host}: ${tested.why}`] }
         : { ways: tested.value, unknown: [] }
@@ -44,20 +48,39 @@ export async function observeNetwork(
   return { ways: all.flatMap(({ ways }) => ways), unknown: all.flatMap(({ unknown }) => unknown) }
 }
 
-async function testFrom(host: RemoteHost, targets: readonly Target[]): Promise<readonly NetworkPath[]> {
+/** Tests `suspects` with large packets too, which Raft needs for entries but not for heartbeats. */
+async function testFrom(
+  host: RemoteHost,
+  targets: readonly Target[],
+  suspects: readonly Target[],
+): Promise<readonly NetworkPath[]> {
   const states = await probePorts(host, targets)
   const tested = targets.map((target, at) => ({ ...target, state: states[at] ?? 'unknown' }))
   const names = tested.filter(({ state, address }) => state === 'closed' && isIP(address) === 0)
   const argv = ['sh', '-c', unresolvedScript, 'names', ...names.map(({ address }) => address)]
   const unresolved = names.length === 0 ? [] : (await host.exec({ reads: true, argv })).stdout.split('\n')
+  const words = suspects
+    .filter((one) => states[targets.indexOf(one)] === 'open')
+    .flatMap(({ address, port }) => [address, String(port)])
+  const large = { reads: true, argv: ['sh', '-c', largeScript, 'large', ...words] } as const
+  const stalled = words.length === 0 ? [] : (await host.exec(large)).stdout.split('\n')
   return [...new Set(targets.map(({ to }) => to))].flatMap((to) => {
     const urls = tested.filter((each) => each.to === to)
     const best = urls.find(({ state }) => state === 'open') ?? urls[0]
     if (!best) return []
-    const { address, state } = best
-    return { from: host.name, to, address, state, unresolved: unresolved.includes(address) }
+    const { address, port, state } = best
+    return {
+      from: host.name,
+      to,
+      address,
+      state,
+      unresolved: unresolved.includes(address),
+      ...(stalled.includes(`${address} ${port}`) && { dropsLarge: true as const }),
+    }
   })
 }
+
+const largeScript = shellScript('etcd/observe/large-packets.sh')
 
 /** Source: getent(1), which exits with 2 if the key is not found. */
 const unresolvedScript =

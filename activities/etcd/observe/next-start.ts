@@ -55,7 +55,16 @@ export async function examineStart(
     const isWhole = podData.is !== 'unknown' && findings.every(({ kind }) => kind !== 'unread')
     const newAddress =
       present.some(({ kind }) => kind === 'address') && (await findNewAddress(host, seen.lastStart.line))
-    return { ...seen, obstacles, unknown, examined: isWhole, ...(newAddress && { newAddress }) }
+    const has = (wanted: StartFinding['cause']) => findings.some(({ cause }) => cause === wanted)
+    return {
+      ...seen,
+      obstacles,
+      unknown,
+      unmounted: has('unmounted'),
+      masked: has('masked'),
+      examined: isWhole,
+      ...(newAddress && { newAddress }),
+    }
   })
   if ('value' in examined) return examined.value
   const why = `Could not check whether etcd can start on ${before.host}: ${examined.why}`

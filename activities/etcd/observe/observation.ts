@@ -6,6 +6,8 @@ import type { MemberMetrics } from '../inspect/metrics.ts'
 import { unknownExit } from '../managers/exit-cause.ts'
 import type { DatabaseStatus } from '../restore/read-database.ts'
 import { exitCauseNames } from '../managers/known-exits.ts'
+import type { ClusterHistory } from '../history/copy.ts'
+import type { WalSegment } from '../host/wal-end.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -95,6 +97,7 @@ export const way = z.strictObject({
   to: text.describe('The destination host, which runs a member'),
   address: text.describe('The address or name in its peer URL'),
   unresolved: z.boolean().describe('True if that name does not resolve on the source host'),
+  dropsLarge: z.literal(true).optional().describe('Present if small requests arrive, but large ones do not'),
   state: z
     .enum(['open', 'closed', 'unknown'])
     .describe('State of the peer port; "unknown" if the host has no tool to check it with'),
@@ -158,12 +161,20 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   readonly joinsAs: string
   /** An explanation, if the configuration and the inventory disagree about the WAL location. */
   readonly walElsewhere: string
+  /** True if a disk that should hold the data is not mounted. */
+  readonly unmounted?: boolean
+  /** True if it has no configuration file, or one that describes no member, as after an installation. */
+  readonly unconfigured?: boolean
+  /** True if its systemd unit is masked. */
+  readonly masked?: boolean
   /** True if `obstacles` is complete. */
   readonly examined: boolean
   /** Set if etcd listens on an address that the host no longer has. */
   readonly newAddress?: Readonly<Record<'address' | 'former', string>>
   /** Only read for a stopped member of a cluster without quorum. */
   readonly walEnd?: Readonly<Record<'term' | 'index' | 'commit', number>>
+  /** The newest part of that log. It contains users' values, so it must never become an output. */
+  readonly segment?: WalSegment
   readonly database?: DatabaseStatus
   /** Evidence that the data is unusable. */
   readonly damage: string
@@ -257,6 +268,8 @@ export interface Observation {
   /** Hosts that no longer have the address that the other members use to reach them. Set only if quorum is lost. */
   readonly readdressed: readonly Readonly<Record<'host' | 'former' | 'address', string>>[]
   readonly running: readonly Running[]
+  /** Added by `withHistory`. */
+  readonly history?: ClusterHistory
   /** The checks that failed, one sentence each. */
   readonly unknown: readonly string[]
 }

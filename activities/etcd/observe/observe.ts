@@ -61,7 +61,7 @@ async function observeOnce(scope: ClusterScope, { hash, details }: Parts): Promi
   const examine = async (host: ObservedHost) => {
     const target = hostNamed(host.host)
     const [started, data, urls] = await Promise.all([
-      details || isLost ? examineStart(target, host, etcd) : host,
+      examineStart(target, host, etcd),
       details && !isLost ? {} : readStoppedData(target, host),
       isLost ? readPeerUrlsFromPeerPort(target, host) : {},
     ])

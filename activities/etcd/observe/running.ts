@@ -73,6 +73,6 @@ const warning = /^\{"level":"(?:warn|error)"|^\S+\t(?:warn|error)\t|^[\d-]+ [\d:
 const warningWithoutLevel =
   /^(?:rejected connection|health check for peer|request cluster ID mismatch|failed to|cannot) /
 
-/** Warnings that every member without quorum logs, whatever the cause. Slow-request warnings also contain keys. */
+/** Warnings that every member without quorum logs, whatever the cause, or that the network test causes. Slow-request warnings also contain keys. */
 const consequences =
-  /ReadIndex|read index|took too long|request stats|failed to publish|publish error|request timed out|no leader|retrying of unary|: EOF$/i
+  /ReadIndex|read index|took too long|request stats|failed to publish|publish error|request timed out|no leader|retrying of unary|: EOF$|handshake message of length/i

@@ -29,14 +29,21 @@ export const timelineBegin = defineAction({
   doc: 'Records which timeline a restored cluster replaces and where its data branched off. The information is stored on the hosts of the cluster. Call this action before the members start. The next backup copies this information to the backup destinations. If this action is skipped, all earlier backups are treated as belonging to a different cluster.',
   effect: 'change',
   subject: ['cluster'],
-  input: z.strictObject({ ...where, branch: branchPoint.describe('From recover.question') }),
+  input: z.strictObject({
+    ...where,
+    branch: branchPoint.describe('From recover.question'),
+    givenUp: z
+      .array(z.string())
+      .optional()
+      .describe('For an accepted loss: the members whose own writes are given up, as HOST/MEMBER-ID'),
+  }),
   output: z.strictObject({ timeline: z.string().describe('ID of the new timeline') }),
   example: {
     cluster: 'demo',
     hosts: ['host-1'],
     branch: { replaces: 'c1a5', parent: 'c1a5', revision: 1200 },
   },
-  run: async ({ cluster, hosts, branch }, context) => {
+  run: async ({ cluster, hosts, branch, givenUp }, context) => {
     const write = async (name: string, timeline: TimelineRecord): Promise<string> => {
       const host = context.host(name)
       const argv = ['sh', '-c', writeScript, 'timeline', ownDirectory(host), timelineFile(timeline)]
@@ -59,6 +66,7 @@ export const timelineBegin = defineAction({
       beganMs,
       ...branch,
       run,
+      ...(givenUp && { givenUp }),
     } as const
     // A retry gets back the timeline that the first attempt wrote.
     const timeline = timelineRecord.parse(JSON.parse(await write(first, made)))

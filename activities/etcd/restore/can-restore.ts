@@ -17,6 +17,8 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 interface Restore {
   readonly seats: readonly Readonly<Record<'member' | 'host' | 'model', string>>[]
+  /** False if no host has a configuration, so that the backup must supply one. */
+  readonly hasModel: boolean
   readonly snapshotHost: string
   readonly snapshotPath: string
   readonly survivor: string
@@ -47,6 +49,7 @@ export async function canRestore(context: ActionContext, cluster: Cluster, resto
     ),
   ])
   const source = 'is' in found ? undefined : found
+  const saved = restore.hasModel ? undefined : source?.snapshot?.backup?.manifest.config
   const written = new Set(
     [...seats, ...(source && !isNoHost(source.host) ? [source] : [])].map(({ host }) => host),
   )
@@ -58,8 +61,8 @@ export async function canRestore(context: ActionContext, cluster: Cluster, resto
         async () => allOf([answer, unlessProblems([tooOld || undefined])]),
         () => checkPodDataDir(context.host(host), layoutOn(cluster, host)),
         async () => {
-          if (host === model) return yes
-          const asked = { member, from: model, to: host, canListen: false, hasProgram: !changes }
+          if (host === model && !saved) return yes
+          const asked = { member, from: model, to: host, saved, canListen: false, hasProgram: !changes }
           return unlessProblems(Object.values(await findStartObstacles(cluster, asked, context)).flat())
         },
       ]
@@ -76,6 +79,7 @@ export async function canRestore(context: ActionContext, cluster: Cluster, resto
       'is' in found ? found : yes,
       ...answers.map((each) => ('why' in each ? unknown(each.why) : each.value)),
     ]),
+    saved,
     snapshot: source?.snapshot,
     newPrograms: seats.filter((_, at) => outlooks[at]?.changes).map(({ host }) => host),
   }

@@ -22,13 +22,14 @@ export const surveyed = fieldsFrom(
   ] as const),
   ...(['recommend', 'because', 'mendFirst', 'needless', 'startable', 'survivor', 'snapshot'] as const),
   ...(['knownRevision', 'knownIndex', 'whyRevisionUnknown', 'lossByHost'] as const),
-  ...(['backups', 'newestBackup', 'point', 'rejected', 'timeline', 'lineage'] as const),
+  ...(['backups', 'newestBackup', 'point', 'rejected', 'timeline', 'lineage', 'conflicts'] as const),
 )
   .extend({
     hosts: z.array(
       fieldsFrom(hostView, 'host', 'member', 'reachable', 'service', 'data', 'readable', 'clusterId').extend({
         leaderLostAt: hostView.shape.leaderLostAt.default(''),
         fenced: hostView.shape.fenced,
+        unconfigured: hostView.shape.unconfigured,
       }),
     ),
   })
@@ -39,6 +40,10 @@ export const recoveryRequest = {
   cluster: text.describe('The cluster'),
   survey: surveyed,
   acknowledgeUnreachable,
+  over: z
+    .boolean()
+    .default(false)
+    .describe('True if the run will back up and stop the clusters that are serving'),
   identity: z.enum(['new', 'same']).default('new').describe('Whether a survivor gets a new cluster ID'),
   bump: z.int().min(0).default(1e9).describe('Minimum amount to bump the revision by. 0 leaves it unchanged'),
   keys: z.int().default(-1).describe('The number of keys in the snapshot; -1 to rely on its manifest'),

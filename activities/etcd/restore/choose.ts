@@ -30,17 +30,18 @@ export const recoverChoose = definePureAction({
 })
 
 function choose({ way: wanted, ...asked }: z.output<typeof chooseInput>): RecoveryChoice {
-  const { survey, point } = asked
+  const { survey, point, over } = asked
   const planned = point.path !== ''
   const named = asked.host !== '' || asked.path !== ''
   const wish = wanted !== 'recommended' ? wanted : named ? 'snapshot' : survey.recommend
-  const way = planned ? 'snapshot' : survey.lost ? wish : 'none'
+  const way = planned ? 'snapshot' : survey.lost || over ? wish : 'none'
   const best = way === 'survivor' ? { ...survey.survivor, path: '' } : survey.snapshot
   const { host, path, revision } = planned ? point : named ? { ...asked, revision: -1 } : best
   const withData = survey.hosts.filter((one) => one.member !== '' && one.clusterId === survey.clusterId)
   const choice = {
     ...asked,
-    ...{ way, host, path, revision, named, planned },
+    // Once the wrong cluster has stopped, nothing shows that it was the wrong one, so the survivor is fixed now.
+    ...{ way, host, path, revision, planned, named: named || (over && way === 'survivor') },
     member: survey.hosts.find((one) => one.host === host)?.member ?? '',
     point: way === 'snapshot' && !planned && !named ? survey.point : point,
     // Old errors stay in etcd's log after a repair, so they do not block an explicit `start`.
@@ -51,7 +52,7 @@ function choose({ way: wanted, ...asked }: z.output<typeof chooseInput>): Recove
       .map(hostOf),
   } as const
   const repair = wanted === 'recommended' && !planned && survey.mendFirst
-  const problem = (survey.lost || planned) && (repair || whyImpossible(choice))
+  const problem = (survey.lost || planned || over) && (repair || whyImpossible(choice))
   if (problem) throw new RefusedError(problem, { code: 'restore-impossible' })
   return choice
 }

@@ -9,17 +9,29 @@ export function consequencesOfRecovery(
   figures: RecoveryFigures,
 ): FoundConsequence[] {
   const { cluster, way, survey, acknowledgeUnreachable: off } = asked.choice
-  const state = !survey.lost
-    ? 'is healthy'
-    : survey.verdict === 'yes'
-      ? 'has lost quorum'
-      : 'has no reachable quorum'
-  const problem = survey.lost
-    ? `${cluster} ${state}. ${survey.summary.split('\n')[0]}`
-    : `${cluster} is healthy, but will be rolled back to an earlier state.`
+  const { over } = asked.choice
+  const state = over
+    ? 'is serving data that will be replaced'
+    : !survey.lost
+      ? 'is healthy'
+      : survey.verdict === 'yes'
+        ? 'has lost quorum'
+        : 'has no reachable quorum'
+  const problem = over
+    ? `${cluster} ${state}.`
+    : survey.lost
+      ? `${cluster} ${state}. ${survey.summary.split('\n')[0]}`
+      : `${cluster} is healthy, but will be rolled back to an earlier state.`
   return [
     ...consequence('problem', 'state', problem, `${cluster} ${state}.`),
+    ...consequence(
+      'change',
+      'back-up-and-stop',
+      over && 'back up and stop every cluster that is serving on its hosts.',
+      'back it up and stop it.',
+    ),
     ...(way === 'start' ? ofStart(asked) : ofRestore(asked, figures)),
+    ...ofOtherHistories(asked),
     ...consequence(
       'confirmation',
       'hosts-stay-off',
@@ -27,6 +39,20 @@ export function consequencesOfRecovery(
       `You confirm that ${listed(off, 3)} ${off.length === 1 ? 'stays' : 'stay'} off.`,
     ),
   ]
+}
+
+/** Names the copies whose own writes a recovery gives up. */
+function ofOtherHistories({ choice: { survey, way, host, path } }: RecoveryQuestion): FoundConsequence[] {
+  const isUsed = (one: (typeof survey.conflicts)[number]) =>
+    way === 'snapshot' ? one.path === path : way === 'survivor' && one.path === '' && one.host === host
+  const others = survey.conflicts.filter((one) => !isUsed(one))
+  const places = others.map((one) => (one.path === '' ? one.host : 'a backup'))
+  return consequence(
+    'loss',
+    'other-history',
+    others.length > 0 && `any writes that exist only in ${others.map(({ text }) => text).join(', or in ')}.`,
+    `writes that exist only on ${listed(places, 3)}.`,
+  )
 }
 
 function ofStart({ choice: { startable, survey } }: RecoveryQuestion): FoundConsequence[] {
@@ -44,7 +70,8 @@ function ofStart({ choice: { startable, survey } }: RecoveryQuestion): FoundCons
       : consequence(
           'loss',
           'lost-writes',
-          survey.decision === 'quorum-members-stopped' ? 'none.' : 'none expected.',
+          survey.conflicts.length === 0 &&
+            (survey.decision === 'quorum-members-stopped' ? 'none.' : 'none expected.'),
         )),
   ]
 }
@@ -90,22 +117,27 @@ function changeOf({ choice, plan }: RecoveryQuestion, { loss, point, takenAt }: 
 }
 
 function proposalOf(
-  { choice: { way, member, survey } }: RecoveryQuestion,
+  { choice: { way, member, survey, over } }: RecoveryQuestion,
   { point }: RecoveryFigures,
 ): string {
   if (way === 'survivor') return `rebuild it from ${member}.`
-  return survey.lost ? 'restore a backup.' : `stop it and restore revision ${point.revision}.`
+  return survey.lost || over ? 'restore a backup.' : `stop it and restore revision ${point.revision}.`
 }
 
 function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning }: RecoveryFigures) {
   const { way, survey, planned, planes, named } = choice
-  const runbook = planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
+  const runbook = choice.over
+    ? 'etcd-restore-over'
+    : planes.length > 0
+      ? 'kubernetes-restore'
+      : 'etcd-recover'
   return [
     ...consequence('warning', 'foreign-backup', warning, "maybe another cluster's backup."),
     ...consequence(
       'warning',
       'needless-restore',
       !planned &&
+        !choice.over &&
         survey.needless !== '' &&
         `NOTHING NEEDS TO BE LOST if starting the members is enough. ${survey.because}`,
       'starting the members may be enough.',

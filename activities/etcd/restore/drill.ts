@@ -15,6 +15,7 @@ import type { BackupManifest } from '../backup/manifest.ts'
 import { sha256Of } from '../backup/files.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 import { countOf } from '../../../dsl/util/text.ts'
+import { needsBesides } from './needs.ts'
 
 export const backupDrill = defineAction({
   name: 'backup.drill',
@@ -38,6 +39,7 @@ export const backupDrill = defineAction({
     ok: z.boolean().describe('True if no differences were found'),
     problems: z.array(z.string()).describe('The differences found'),
     notCompared: z.array(z.string()).describe('Comparisons that were skipped and why'),
+    needs: z.array(z.string()).describe('What a restore onto new hosts needs besides this backup'),
     revision: z.int().describe('Revision of the restored data'),
     keys: z.int().describe('Number of keys in the restored data'),
     kvHash: z.string().describe('Hash of the keys at that revision'),
@@ -45,6 +47,7 @@ export const backupDrill = defineAction({
     version: z.string().describe('The etcd version that ran on the restored data'),
   }),
   example: { cluster: 'demo', host: 'host-4', path: '/var/lib/quorate/restore/demo.db', sha256: '9f86d081…' },
+  complete: (given) => ({ needs: [], ...given }),
   timeoutMs: 2 * 60 * 60_000,
   preconditions: [loginReadable, programsInstalled, drillPossible],
   run: async ({ cluster: name, host: hostName, path, sha256, sample }, context) => {
@@ -75,7 +78,7 @@ export const backupDrill = defineAction({
     const problems = [...judged.problems, ...live.problems]
     const notCompared = [...judged.notCompared, ...live.notCompared]
     const { revision, keys, kvHash, version } = restored
-    const data = { revision, keys, kvHash, version }
+    const data = { revision, keys, kvHash, version, needs: needsBesides(manifest, place) }
     return { ok: problems.length === 0, problems, notCompared, sampled: live.sampled, ...data }
   },
 })

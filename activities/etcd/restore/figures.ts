@@ -32,7 +32,7 @@ export function figuresOf({ choice, sent, snapshot, point = choice.point }: Reco
   // After changes are applied to a snapshot, its own revision is lower than the cluster revision that it represents.
   const revision = way === 'survivor' ? choice.revision : (sent?.backups[0]?.revision ?? within)
   const isRead = snapshot !== undefined || (way === 'survivor' && path !== '')
-  const isKnown = survey.whyRevisionUnknown === '' && !choice.planned
+  const isKnown = survey.whyRevisionUnknown === '' && !choice.planned && !choice.over
   const source = way === 'survivor' ? host : point.path ? `${point.host}:${point.path}` : `${host}:${path}`
   const keys = choice.keys >= 0 ? choice.keys : (manifest?.keys ?? -1)
   // etcdutl counts one key too many if an earlier restore bumped the revision, because that adds an entry without a key
@@ -82,6 +82,11 @@ function originOf(
 function lostWrites(choice: RecoveryQuestion['choice'], revision: number, keys: number, backupOf = '') {
   const { survey, since } = choice
   const { knownRevision, clusterId } = survey
+  if (choice.over)
+    return {
+      lost: 'every write that the restored data lacks, including those made until the cluster stops.',
+      lostRevisions: -1,
+    }
   if (choice.way === 'survivor') {
     const { text: writes = '', entries = -1, dropped = 0 } = survey.lossByHost[choice.host] ?? {}
     return { lost: entries === 0 && dropped === 0 ? '' : `Later writes: ${writes}`, lostRevisions: entries }

@@ -17,6 +17,7 @@ import { type RecoveryChoice, recoveryChoice } from './choice.ts'
 import { unknownAbout } from './named-snapshot.ts'
 import { placementSentences } from './sentences.ts'
 import { restoreToken } from './restore-stage.ts'
+import { noSavedSettings, savedSettings } from '../config/saved-settings.ts'
 
 export const placement = z.strictObject({
   seats: z
@@ -38,6 +39,9 @@ export const placement = z.strictObject({
     )
     .describe('The members that are assigned a host'),
   hosts: z.array(z.string()).describe('The hosts of these members'),
+  saved: savedSettings
+    .default(noSavedSettings)
+    .describe('The settings in the backup, if no host has a configuration to copy'),
   newPrograms: z
     .array(z.string())
     .describe(
@@ -95,7 +99,13 @@ export const recoverPlan = defineAction({
       .map(fieldsOf)
       .map((seat) => ({ former: textOf(seat['member']), ...seat }))
     const placed = seats.map((seat) => ({ member: '', host: '', moved: false, ...seat }))
-    const blank = { newPrograms: [], snapshotUnknown: [], snapshotPlain: true, hosts: [] }
+    const blank = {
+      saved: noSavedSettings,
+      newPrograms: [],
+      snapshotUnknown: [],
+      snapshotPlain: true,
+      hosts: [],
+    }
     return { ...blank, ...summaryOf(placed, listOf(given['left']).map(textOf)), ...given, seats }
   },
   timeoutMs: 10 * 60_000,
@@ -114,11 +124,17 @@ export const recoverPlan = defineAction({
         { code: 'host-unreachable' },
       )
     }
-    const { seats, left } = placeMembers(cluster, unreachable)
+    const blank = (choice?.survey.hosts ?? []).flatMap(({ host, unconfigured }) => (unconfigured ? host : []))
+    const { seats, left } = placeMembers(cluster, unreachable, blank)
     const read = new Set(seats.flatMap(({ host, model }) => [host, model]))
     await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
     await refuseLogElsewhere(context, cluster, [...read])
-    const { answer, newPrograms, snapshot } = await canRestore(context, cluster, { seats, ...source })
+    const hasModel = seats.some(({ model }) => !blank.includes(model))
+    const { answer, newPrograms, snapshot, saved } = await canRestore(context, cluster, {
+      seats,
+      hasModel,
+      ...source,
+    })
     if (answer.is !== 'yes')
       throw new RefusedError(`${name} cannot be restored in its current state. ${answer.why}`, {
         code: 'restore-impossible',
@@ -130,6 +146,7 @@ export const recoverPlan = defineAction({
       seats,
       ...summaryOf(seats, left),
       newPrograms,
+      saved: saved ?? noSavedSettings,
       snapshotUnknown: snapshot ? unknownAbout(snapshot) : [],
       snapshotPlain: snapshot?.packings.length === 0 && !snapshot.isBare,
       hosts: seats.map(({ host }) => host),
@@ -170,12 +187,14 @@ async function findUnreachable(context: ActionContext, cluster: Cluster): Promis
 
 type MemberPlacement = z.output<typeof placement>['seats'][number]
 
-/** Assigns each member to its own host, or to a reachable spare if its own host is unreachable. */
+/** Assigns each member to its own host, or to a reachable spare if its own host is unreachable. `blank` hosts need a configuration. */
 export function placeMembers(
   cluster: Pick<Cluster, 'members' | 'spares'> & Partial<Pick<Cluster, 'etcd'>>,
   unreachable: readonly string[],
+  blank: readonly string[] = [],
 ): { readonly seats: MemberPlacement[]; readonly left: string[] } {
-  const answering = Object.values(cluster.members).find((host) => !unreachable.includes(host))
+  const reachable = Object.values(cluster.members).filter((host) => !unreachable.includes(host))
+  const configured = reachable.find((host) => !blank.includes(host))
   const spares = cluster.spares.filter((host) => !unreachable.includes(host))
   // kubeadm names each member after its node. A member that kept a lost node's name would stop that node from
   // rejoining.
@@ -195,7 +214,10 @@ export function placeMembers(
         former: member,
         host,
         from,
-        model: host === from ? host : (answering ?? host),
+        model:
+          host === from && !blank.includes(host)
+            ? host
+            : (configured ?? (host === from ? host : (reachable[0] ?? host))),
         moved: host !== from,
       })
   }

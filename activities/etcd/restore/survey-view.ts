@@ -12,7 +12,7 @@ import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
 const text = z.string()
 const whole = z.int()
 
-/** The state of one host. Unknown fields are "", 0 or false, never missing. `fenced` is the exception. */
+/** The state of one host. Unknown fields are "", 0 or false, never missing. `fenced` and `unconfigured` are exceptions. */
 export const hostView = z.strictObject({
   host: text.describe('The host'),
   member: text.describe('Its member in the inventory; "" on a spare'),
@@ -22,6 +22,7 @@ export const hostView = z.strictObject({
     .enum(['running', 'restarting', 'stopped', 'unknown'])
     .describe('State of etcd in the service manager'),
   fenced: z.literal(true).optional().describe('Present if etcd on the host is fenced and not running'),
+  unconfigured: z.literal(true).optional().describe('Present if the host has no configuration for a member'),
   answers: z.boolean().describe('True if etcd on the host responds to clients, with or without a leader'),
   data: z.enum(['there', 'none', 'unknown']).describe('State of the data directory'),
   open: z.boolean().describe('True if a process has the database open'),
@@ -132,6 +133,17 @@ export const survey = z.strictObject({
       }),
     )
     .describe('For each host, what would be lost by rebuilding the cluster from its data'),
+  conflicts: z
+    .array(
+      z.strictObject({
+        host: text.describe('The host or bucket'),
+        path: text.describe('The snapshot; "" for the data of a member'),
+        text: text.describe('A description of the copy and its latest keys'),
+      }),
+    )
+    .default([])
+    .describe('If the cluster has had several histories: the copies that may have writes of their own'),
+  unmounted: z.array(text).default([]).describe('Hosts of members whose data disk is not mounted'),
   startable: z.array(text).describe('Hosts of stopped members that still have their data and can be started'),
   backups: z.array(backupView).describe('Backups, newest first'),
   timeline: text
@@ -161,7 +173,7 @@ export const survey = z.strictObject({
 })
 
 export const useWorkingCluster =
-  'Use a runbook for a working cluster, such as etcd-replace-member. To restore a snapshot anyway, run etcd-stop-cluster first.'
+  'Use a runbook for a working cluster, such as etcd-replace-member. To restore a snapshot anyway, use etcd-restore-over.'
 
 /** Adds the outputs that runbook tests can omit. */
 export function completeSurvey(given: Values): Json {
@@ -186,6 +198,8 @@ export function completeSurvey(given: Values): Json {
     decision: '',
     findings: [],
     rejected: [],
+    conflicts: [],
+    unmounted: [],
     differ: '',
     mendFirst: '',
     knownRevision: 0,

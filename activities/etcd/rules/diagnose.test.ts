@@ -9,6 +9,7 @@ import {
   silent,
   wiped,
 } from '../../../test/support/samples/survey.ts'
+import { copyOf, noHistory, type PlacedCopy } from '../history/copy.ts'
 import type { ObservedHost, SurveyedMove } from '../observe/observation.ts'
 import { diagnose } from './diagnose.ts'
 
@@ -64,6 +65,18 @@ const fourth = (view: object): Sample => ({
   member: { 'etcd-4': { isLearner: true, ...view } },
 })
 
+const withCopy = (copy: Partial<PlacedCopy>): Sample => ({
+  history: {
+    ...noHistory,
+    copies: [
+      copyOf(
+        { clusterId: 'c1' },
+        { kind: 'member', host: 'h2', memberId: 'a2', place: 'ahead', lost: true, ...copy },
+      ),
+    ],
+  },
+})
+
 const start = 'etcd-start-members members=etcd-2'
 const replace = 'etcd-replace-member member=etcd-2 to='
 const renew = 'person etcd-renew-certificates certificates=DIRECTORY'
@@ -73,6 +86,45 @@ const findingsOf = (sample: Sample) =>
 
 /** Each row has a cluster state and the expected code and remedy of its first finding. */
 test.each<[string, Sample, string, string]>([
+  // History.
+  ['a backup is ahead', withCopy({ kind: 'backup' }), 'writes-lost', 'run etcd-restore-over'],
+  ['the stopped minority is ahead', oneDown(stopped, withCopy({})), 'writes-lost', 'run etcd-restore-over'],
+  [
+    'the served data has overtaken it',
+    withCopy({ overtaken: true }),
+    'writes-lost',
+    'person etcd-restore-over',
+  ],
+  [
+    'only an inspection saw the writes',
+    withCopy({ kind: 'observation' }),
+    'writes-lost',
+    'run etcd-accept-loss',
+  ],
+  [
+    'the majority runs without its disks',
+    { ...withCopy({}), host: { h1: { unmounted: true } } },
+    'writes-lost',
+    'run etcd-force-stop',
+  ],
+  [
+    'a member had a cluster of its own',
+    oneDown(stopped, withCopy({ lost: false })),
+    'member-has-other-writes',
+    `run ${replace}h2`,
+  ],
+  [
+    'a stopped member is behind',
+    oneDown(stopped, withCopy({ lost: false, place: 'behind' })),
+    'member-stopped',
+    `run ${start}`,
+  ],
+  [
+    'stopped members have different histories',
+    twoDown(stopped, withCopy({})),
+    'quorum-history-differs',
+    'run etcd-recover',
+  ],
   // Quorum.
   [
     'two hosts are lost',
@@ -207,7 +259,7 @@ test.each<[string, Sample, string, string]>([
     'quorum-restore-unfinished',
     'run etcd-recover',
   ],
-  ['the members have split', { etcd: { split: true } }, 'cluster-split', 'person'],
+  ['the members have split', { etcd: { split: true } }, 'cluster-split', 'person etcd-restore-over'],
   // A member is down.
   [
     'its host is dead',
@@ -241,7 +293,7 @@ test.each<[string, Sample, string, string]>([
     'member-copy-unknown',
     `person ${start}`,
   ],
-  ['its data is gone', oneDown(wiped), 'member-data-missing', `run ${replace}h4`],
+  ['its data is gone', oneDown(wiped), 'member-data-missing', `run ${replace}h2`],
   [
     'its data is unknown',
     oneDown({ ...stopped, data: 'unknown', dataError: 'No.' }),
@@ -252,7 +304,7 @@ test.each<[string, Sample, string, string]>([
     'it has the data of another',
     oneDown({ ...stopped, memberId: 'ff' }),
     'member-data-foreign',
-    `run ${replace}h4`,
+    `run ${replace}h2`,
   ],
   [
     'a newer copy exists',
@@ -579,6 +631,27 @@ test('a name that does not resolve is named', () => {
   expect(diagnose({ ...seen, ways })).toMatchObject([
     { code: 'peer-name-unresolved', host: 'h2', severity: 'urgent' },
   ])
+})
+
+test('a member that gets only small packets has a finding about the path', () => {
+  const seen = sampleSurvey({ member: { 'etcd-2': { healthy: false, reason: 'member-lags' } } })
+  const ways = seen.ways.map((way) => (way.to === 'h2' ? ({ ...way, dropsLarge: true } as const) : way))
+  expect(diagnose({ ...seen, ways })).toMatchObject([{ code: 'peer-packets-dropped', host: 'h2' }])
+})
+
+test('a voting member that never started is named when quorum is lost', () => {
+  const member = { ...leaderless.member, 'etcd-2': { ...down, started: false } }
+  expect(findingsOf({ members: 2, member }).map(({ code }) => code)).toContain('voter-never-started')
+})
+
+test('a masked unit is named', () => {
+  const [first] = findingsOf(oneDown({ ...stopped, fenced: true, masked: true }))
+  expect(first?.message).toContain('unmask')
+})
+
+test('after a loss, no other finding offers a command', () => {
+  const [, ...others] = findingsOf(oneDown(died('wal: x'), withCopy({})))
+  expect(new Set(others.map(({ remedy }) => remedy.command))).toEqual(new Set(['']))
 })
 
 test('a new member that was started as a new cluster has that setting in its evidence', () => {

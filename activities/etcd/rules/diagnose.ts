@@ -2,6 +2,7 @@ import { manualRemedy, explain, type RuleFinding, found, type FindingContext } f
 import type { Finding } from '../messages/finding.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
+import { judgeHistory } from './history.ts'
 import { judgeDisks, judgeHosts, judgeLeftovers, judgeNextStart } from './hosts.ts'
 import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
@@ -15,7 +16,10 @@ import { judgeSize, judgeVersions } from './versions.ts'
 /** Applies all rules to an observation. Returns the findings in the order in which they should be handled. */
 export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine']): readonly Finding[] {
   const rules = seen.quorum.lost === 'no' ? withQuorum : withoutQuorum
-  const applying = seen.etcd.split ? [judgeSplit(seen)] : rules(seen)
+  const others = seen.etcd.split ? [judgeSplit(seen)] : rules(seen)
+  const loss = seen.quorum.lost === 'no' ? judgeHistory(seen) : undefined
+  // The other remedies assume that the served data is right, and could discard the copy that is.
+  const applying = loss ? [loss, ...others.map((one) => ({ ...one, remedies: [] }))] : others
   const all = applying.map((one) => explain(one, findingContextOf(seen, sshLine)))
   const urgent = all.filter(({ severity }) => severity === 'urgent')
   // Runbooks refuse a cluster that has problems, so a problem that no rule explains must still be reported.
@@ -55,6 +59,9 @@ function withoutQuorum(seen: Observation): readonly RuleFinding[] {
   return [
     ...judgeDisks(seen),
     finding,
+    ...seen.etcd.members
+      .filter(({ started, isLearner }) => !started && !isLearner)
+      .map(({ id, peerUrls }) => found('voter-never-started', { id, peerUrls })),
     ...others.flatMap((host) => (hasEnded(host) ? judgeEnded(seen, host) : (judgePeering(seen, host) ?? []))),
     ...seen.hosts.flatMap(judgeNextStart),
     ...judgeHosts(seen).filter(isOther),

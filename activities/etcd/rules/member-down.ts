@@ -72,7 +72,8 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
   // A start times out without quorum. If it keeps timing out with quorum, so would the next one.
   if (hasQuorum && lastStart.cause === 'startTimeout' && service === 'restarting')
     return found('member-start-fails', ended, ...later)
-  if (host.fenced && fencedBy === '') return found('member-fenced', ended, ...later)
+  if (host.fenced && fencedBy === '')
+    return found('member-fenced', { ...ended, masked: host.masked }, ...later)
   return found('member-stopped', { ...ended, fencedBy }, ...start)
 }
 

@@ -6,6 +6,8 @@ import { judgeUnresponsive, renewal, troubleOf } from './member-down.ts'
 import { judgePeering } from './peers.ts'
 import { removal, replacements } from './replacement.ts'
 import { clusterOn, obstacleOf } from './standing.ts'
+import { copyText } from '../history/copy.ts'
+import { hasOwnWrites } from '../history/place.ts'
 
 /**
  * Diagnoses the members of a cluster that has quorum. Findings are ordered so that no remedy is refused: members that
@@ -21,10 +23,10 @@ export function judgeMembers(seen: Observation): readonly RuleFinding[] {
     return host && view.id !== '' && !view.isLearner ? [{ view, host }] : []
   })
   const silent = voters.flatMap(({ view, host }) =>
-    view.reachable ? [] : judgeUnresponsive(seen, view, host),
+    view.reachable ? [] : (judgeOtherWrites(seen, view, host) ?? judgeUnresponsive(seen, view, host)),
   )
   const answering = voters.flatMap(({ view, host }) =>
-    view.reachable ? judgeAnswering(seen, view, host) : [],
+    view.reachable ? (judgeOtherWrites(seen, view, host) ?? judgeAnswering(seen, view, host)) : [],
   )
   const noMargin =
     etcd.margin === 0 && silent.some(({ remedies }) => remedies.some((one) => 'runbook' in one))
@@ -44,6 +46,14 @@ export function judgeMembers(seen: Observation): readonly RuleFinding[] {
 function effortOf({ remedies: [first] }: RuleFinding): 'restart' | 'replace' | 'person' {
   if (first === undefined || 'script' in first) return first ? 'restart' : 'person'
   return first.when ? 'person' : first.discards ? 'replace' : 'restart'
+}
+
+/** Strays and the data of other members have their own findings. */
+function judgeOtherWrites(seen: Observation, view: MemberView, host: ObservedHost): RuleFinding | undefined {
+  const copy = seen.history?.copies.find((one) => one.kind === 'member' && one.host === host.host)
+  if (!copy || !hasOwnWrites(copy) || view.stray || copy.memberId !== view.id) return undefined
+  const evidence = { member: view.name, host: host.host, copy: copyText(copy) }
+  return found('member-has-other-writes', evidence, ...replacements(seen, host))
 }
 
 function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost): RuleFinding | readonly [] {

@@ -8,9 +8,19 @@ import { parseUrl } from '../settings/urls.ts'
 
 export const renewCertificates = afterRepair(run('etcd-renew-certificates', { certificates: 'DIRECTORY' }))
 
-/** Finds the setting or certificate that cuts a member off from its peers. Only call it for an unhealthy member. */
+/** Finds the setting, certificate or path that cuts a member off from its peers. Only call it for an unhealthy member. */
 export const judgePeering = (seen: Observation, host: ObservedHost): RuleFinding | undefined =>
-  judgeListeners(seen, host) ?? judgeTrust(seen, host) ?? judgeClientUse([host], 'peers')
+  judgeListeners(seen, host) ??
+  judgeTrust(seen, host) ??
+  judgeClientUse([host], 'peers') ??
+  judgePackets(seen, host)
+
+function judgePackets({ ways }: Observation, { member, host }: ObservedHost): RuleFinding | undefined {
+  const paths = ways
+    .filter(({ from, to, dropsLarge }) => dropsLarge && [from, to].includes(host))
+    .map(({ from, to }) => `from ${from} to ${to}`)
+  return paths.length === 0 ? undefined : found('peer-packets-dropped', { member, host, paths })
+}
 
 /** Checks only for a wrong scheme or a loopback address, because NAT may map any address or port to the listener. */
 function judgeListeners({ etcd }: Observation, seen: ObservedHost): RuleFinding | undefined {

@@ -6,7 +6,9 @@ import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgePeering, renewCertificates } from './peers.ts'
 import { hasExpired, judgeEnded, renewal, troubleOf, whyUnknown } from './member-down.ts'
 import { confirming } from './replacement.ts'
-import { clusterOn, type HostStanding, standingOf } from './standing.ts'
+import { clusterOn, type HostStanding, isUnmounted, standingOf } from './standing.ts'
+import { copyText, lostCopies } from '../history/copy.ts'
+import { newerTexts, restoreOver } from './history.ts'
 
 export interface RecoveryDecision {
   readonly finding: RuleFinding
@@ -56,21 +58,30 @@ export function decideRecovery(seen: Observation): RecoveryDecision {
   const aside = setAsideByRestore(seen.hosts).map(({ host }) => host)
   if (aside.length > 0)
     return none(found('quorum-data-set-aside', { ...lost, hosts: aside }, run('etcd-put-back-data')))
-  if (able.length >= quorum) return decideStart(seen, lost)
   const unknown = hostsThat(seen, 'unknown')
+  // A disk that cannot be read may have all the data, so it must be repaired first.
+  const isHidden = able.some(isUnmounted) || (unknown.length > 0 && able.length < quorum)
+  const others = newerTexts(lostCopies(seen.history))
+  if (seen.history && others.length > 0 && !isHidden) {
+    const evidence = { ...lost, best: copyText(seen.history.served), others }
+    return { way: 'restore', finding: found('quorum-history-differs', evidence, restoreOf(seen)) }
+  }
+  if (able.length >= quorum) return decideStart(seen, lost)
   const error = unknown.map(whyUnknown).join(' ')
   if (unknown.length > 0) return none(found('quorum-data-unknown', { ...lost, hosts: names(unknown), error }))
   return { way: 'restore', finding: judgeLoss(seen, able, lost) }
 }
 
-export function judgeSplit({ cluster, etcd, hosts }: Observation): RuleFinding {
+export function judgeSplit(seen: Observation): RuleFinding {
+  const { cluster, etcd, hosts, history } = seen
   const clusters = etcd.members
     .filter(({ reachable }) => reachable)
     .map(({ host, revision }) => {
       const [id] = hosts.filter((each) => each.host === host).map(clusterOn)
       return `${host} (cluster ${id || 'unknown'}, revision ${revision})`
     })
-  return found('cluster-split', { cluster, clusters })
+  const host = history?.served.host
+  return found('cluster-split', { cluster, clusters }, afterRepair(restoreOver(seen, host ? { host } : {})))
 }
 
 /** Finds a common cause that disconnects so many members that the remaining members cannot form a quorum. */
@@ -124,11 +135,15 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
   return { way: 'start', finding }
 }
 
-function judgeLoss(seen: Observation, able: readonly ObservedHost[], lost: Lost): RuleFinding {
+function restoreOf(seen: Observation): RunProposal {
   // A Kubernetes control plane must be stopped during a restore. After a plain restart of the members, the control
   // plane reconnects by itself.
   const runbook = seen.controlPlane.planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
-  const restore: RunProposal = { ...run(runbook, confirming(seen.hosts)), discards: 'writes' }
+  return { ...run(runbook, confirming(seen.hosts)), discards: 'writes' }
+}
+
+function judgeLoss(seen: Observation, able: readonly ObservedHost[], lost: Lost): RuleFinding {
+  const restore = restoreOf(seen)
   const members = seen.hosts.filter(({ member }) => member !== '')
   const unreachable = names(hostsThat(seen, 'unreachable'))
   if (unreachable.length === members.length)

@@ -2,6 +2,7 @@ import { hasAlarm } from '../inspect/inspection.ts'
 import { run, type RunProposal } from '../messages/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { blockers } from './standing.ts'
+import { hasOwnWrites } from '../history/place.ts'
 
 /** Returns the hosts that are available for a new member. */
 export const sparesOf = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
@@ -47,12 +48,21 @@ export function replacements(seen: Observation, own: ObservedHost): readonly Run
   ]
 }
 
-/** Lists replacement hosts. Prefers a spare that is ready, because the member's own disk may be the cause. */
-function destinations({ hosts, etcd, ways }: Observation, own: ObservedHost): readonly ObservedHost[] {
+/** Lists replacement hosts. Prefers the member's own, which clients know, unless its disk may be the cause. */
+function destinations(
+  { hosts, etcd, ways, history }: Observation,
+  own: ObservedHost,
+): readonly ObservedHost[] {
   const serving = new Set(etcd.members.filter(({ healthy }) => healthy).map(({ host }) => host))
   const connected = sparesOf(hosts).filter(
     ({ host }) => !ways.some(({ from, to, state }) => from === host && serving.has(to) && state === 'closed'),
   )
   const ready = connected.filter(({ version }) => version === etcd.version)
-  return [...new Set([...ready, ...(own.reachable && blockers(own).length === 0 ? [own] : []), ...connected])]
+  const here = own.reachable && blockers(own).length === 0 ? [own] : []
+  const isHostFine =
+    own.data === 'none' ||
+    ['staleData', 'alreadyBootstrapped'].includes(own.lastStart.cause) ||
+    ![etcd.byName[own.member]?.id, ''].includes(own.memberId) ||
+    history?.copies.some((copy) => copy.kind === 'member' && copy.host === own.host && hasOwnWrites(copy))
+  return [...new Set([...(isHostFine ? here : []), ...ready, ...here, ...connected])]
 }

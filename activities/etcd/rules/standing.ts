@@ -83,3 +83,5 @@ export function reachOf(ways: readonly NetworkPath[], host: string) {
   const sources = (state: string) => inbound.filter((way) => way.state === state).map(({ from }) => from)
   return { openFrom: sources('open'), closedFrom: sources('closed') }
 }
+
+export const isUnmounted = ({ unmounted }: ObservedHost): boolean => unmounted === true

@@ -44,7 +44,12 @@ function service({ host, layout, sources, files, hasConfig }: NextStart): readon
   const load = unit.get('LoadState') ?? 'loaded'
   if (load === 'masked') {
     const cure = `To allow it to start, run systemctl unmask ${name} on that host.`
-    return [breaks('fence', `${name} is masked on ${host}, so etcd cannot start there.`, cure)]
+    return [
+      {
+        ...breaks('fence', `${name} is masked on ${host}, so etcd cannot start there.`, cure),
+        cause: 'masked',
+      },
+    ]
   }
   if (load !== 'loaded') {
     const cure = `Check systemctl status ${name} on that host and correct the unit, or correct etcd.service in the inventory.`
@@ -168,7 +173,11 @@ function directories(seen: NextStart): readonly StartFinding[] {
     return [breaks('other-data', problem, cure, { flag, where })]
   }
   return [
-    ...(files.notMounted === '' ? [] : [breaks('other-data', ...notMountedText(host, files.notMounted))]),
+    ...(files.notMounted === ''
+      ? []
+      : [
+          { ...breaks('other-data', ...notMountedText(host, files.notMounted)), cause: 'unmounted' as const },
+        ]),
     ...(files.logDeleted ? [logDeleted(host)] : []),
     ...elsewhere('data-dir', files.sameData, layout.dataDir),
     ...elsewhere('wal-dir', files.sameLog, layout.walDir ?? 'that the WAL is in the data directory'),

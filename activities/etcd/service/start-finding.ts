@@ -9,6 +9,8 @@ export interface StartFinding {
   /** A description that includes the host and the file. */
   readonly problem: string
   readonly cure: string
+  /** Set for the causes that the diagnosis treats separately. */
+  readonly cause?: 'unmounted' | 'masked'
   /** The setting and where it is defined, if the finding is about a setting. */
   readonly setting?: { readonly flag: string; readonly where: string }
 }

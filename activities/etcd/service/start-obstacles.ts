@@ -14,11 +14,14 @@ import { checkNextStart } from './next-start.ts'
 import { findingText, type StartFindingKind } from './start-finding.ts'
 import { listenFlags } from './judge-next-settings.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { savedHost, type SavedSettings } from '../config/saved-settings.ts'
 
 interface StartRequest {
   readonly member: string
   /** The host whose configuration is used as the template. */
   readonly from: string
+  /** Settings from a backup, which replace that template. */
+  readonly saved?: SavedSettings | undefined
   readonly to: string
   readonly canListen: boolean
   /** False if the etcd binary will only be installed on the host later. */
@@ -32,14 +35,20 @@ export async function findStartObstacles(
   context: ActionContext,
 ): Promise<Record<'certificates' | 'configuration', readonly string[]>> {
   const to = etcdHost({ cluster, host: asked.to }, context)
-  const from = etcdHost({ cluster, host: asked.from }, context)
-  const [own, model = new Map<string, string>()] = await Promise.all(
-    [to, from].map(({ remote, layout }) => readSettings(remote, layout)),
-  )
+  const { saved } = asked
+  const from = saved ? savedHost(saved, to) : etcdHost({ cluster, host: asked.from }, context)
+  const [own, model = new Map<string, string>()] = await Promise.all([
+    readSettings(to.remote, to.layout),
+    saved ? new Map(Object.entries(saved.settings)) : readSettings(from.remote, from.layout),
+  ])
   const areMade = await findMissingCertificates(to, own ?? model)
   const certificates = areMade
     ? []
-    : await checkCertificateFiles(cluster, { to, own, from, model }, context.host)
+    : await checkCertificateFiles(
+        cluster,
+        { to, own, from, model },
+        (name) => (name === to.name ? to : from).remote,
+      )
   const ignored = [
     ...(areMade || certificates.length > 0 ? (['certificate'] as const) : []),
     ...(asked.hasProgram ? [] : (['program', 'refused-setting'] as const)),
@@ -50,12 +59,18 @@ export async function findStartObstacles(
 /** Checks the planned configuration. `ignored` lists findings that are reported elsewhere or that the run fixes. */
 async function configurationObstacles(
   { remote, layout, cluster, context }: EtcdHost,
-  { member, from, to, canListen }: StartRequest,
+  { member, from, saved, to, canListen }: StartRequest,
   ignored: readonly StartFindingKind[],
 ): Promise<readonly string[]> {
   const planned = await attempt(async () => {
     const peerUrls = await findPeerUrls(context, cluster, { from, host: to })
-    const config = { member, host: to, from, initialCluster: initialClusterText({ [member]: peerUrls }) }
+    const config = {
+      member,
+      host: to,
+      from,
+      saved,
+      initialCluster: initialClusterText({ [member]: peerUrls }),
+    }
     return planConfig(cluster, { ...config, state: 'existing', settings: {} }, context)
   })
   if ('why' in planned) return [planned.why]

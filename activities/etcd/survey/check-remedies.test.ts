@@ -25,7 +25,7 @@ async function checked(refused: RegExp) {
 
 test('an accepted plan ends the search, and upkeep is not offered beside an urgent finding', async () => {
   const { all, planned, remedy } = await checked(/^$/)
-  expect(remedy).toMatchObject({ plan: 'accepted', inputs: { to: 'h4' } })
+  expect(remedy).toMatchObject({ plan: 'accepted', inputs: { to: 'h2' } })
   expect(planned).toHaveLength(1)
   expect(all.at(-1)).toMatchObject({ code: 'database-fragmented', remedy: { command: '' } })
 })

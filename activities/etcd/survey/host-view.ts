@@ -26,6 +26,7 @@ export function hostViewOf(seen: ObservedHost): HostView {
     path,
     leaderLostAt,
     ...(seen.fenced && service !== 'running' && { fenced: true }),
+    ...(seen.unconfigured && { unconfigured: true }),
     why: whyUnread(seen),
     answers: status !== undefined,
     open: seen.open === 'yes',

@@ -6,10 +6,14 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { compareCopies } from './compare-copies.ts'
 import { askingEachHostOnce, observe } from '../observe/observe.ts'
 import { hostViewOf } from './host-view.ts'
-import { readRepository } from '../backup/repository.ts'
+import { readRepository, type Repository } from '../backup/repository.ts'
 import { clusterOfMembers } from '../rules/recovery.ts'
 import { reportRecovery } from './recovery-report.ts'
 import { completeSurvey, survey } from '../restore/survey-view.ts'
+import type { Backup } from '../backup/store.ts'
+import { lineageIn } from '../history/expected.ts'
+import { withHistory } from '../observe/history.ts'
+import { historyToRecover } from './lost-history.ts'
 
 export const recoverSurvey = defineAction({
   name: 'recover.survey',
@@ -36,7 +40,10 @@ export const recoverSurvey = defineAction({
     const context = askingEachHostOnce(given)
     const observing = observe(context, cluster, { hash: false, details: false })
     const clusterId = observing.then((seen) => clusterOfMembers(seen.hosts))
-    const [seen, found] = await Promise.all([observing, readRepository(context, cluster, clusterId)])
+    const [observed, listed] = await Promise.all([observing, readRepository(context, cluster, clusterId)])
+    const seen = await withHistory({ context, cluster }, observed, listed, verify > 0)
+    const lost = historyToRecover(seen)
+    const found = lost ? preferring(listed, lost) : listed
     const hosts = seen.hosts.map(hostViewOf)
     const [{ backups, newest, unknown, unreadHosts }, compared] = await Promise.all([
       describeBackups(context, found, verify),
@@ -50,9 +57,17 @@ export const recoverSurvey = defineAction({
       backups,
       unreadHosts,
       newestBackup: newest,
-      ...(point && { point }),
+      // A restore looks again for later changes if there are none, and would find the backups of the wrong history.
+      ...(point && (!lost || point.changesPath !== '') && { point }),
       differ: compared.differ,
       unknown: [...unknown, ...compared.unknown],
     })
   },
 })
+
+/** Makes the history that was lost the cluster's own, and lists its backups first. */
+function preferring(found: Repository, lost: { clusterId: string; backups: readonly string[] }): Repository {
+  const rankOf = ({ path }: Backup) => Number(!lost.backups.includes(path))
+  const backups = found.backups.toSorted((a, b) => rankOf(a) - rankOf(b))
+  return { ...found, backups, lineage: lineageIn(found, lost.clusterId) }
+}

@@ -12,11 +12,13 @@ import {
   useWorkingCluster,
 } from '../restore/survey-view.ts'
 import { findingContextOf } from '../rules/diagnose.ts'
-import { decideRecovery, hostsThat, mostCommon } from '../rules/recovery.ts'
-import { standingOf, clusterOn } from '../rules/standing.ts'
+import { decideRecovery, hostsThat, judgeSplit, mostCommon } from '../rules/recovery.ts'
+import { standingOf, clusterOn, isUnmounted } from '../rules/standing.ts'
 import { hostViewOf } from './host-view.ts'
 import { lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 import { countOf } from '../../../dsl/util/text.ts'
+import { judgeHistory } from '../rules/history.ts'
+import { conflictsOf, historyToRecover } from './lost-history.ts'
 
 /** Inputs to the recovery report other than the observed cluster state. */
 export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
@@ -36,37 +38,53 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const hosts = seen.hosts.map(hostViewOf)
   const { backups, newestBackup, point = noPoint } = kept
   const [ofBackups = ''] = newestBackup.ownership === 'unknown' ? [] : kept.lineage
-  const clusterId = mostCommon(seen.hosts.map(clusterOn), ofBackups) || ofBackups
-  const own = hosts.filter((host) => host.clusterId === clusterId && clusterId !== '')
+  const wanted = historyToRecover(seen)
+  const clusterId = wanted?.clusterId || mostCommon(seen.hosts.map(clusterOn), ofBackups) || ofBackups
+  const isWanted = (view: HostView) =>
+    view.clusterId === clusterId && (wanted?.hosts.includes(view.host) ?? true)
+  const own = hosts.filter((host) => isWanted(host) && clusterId !== '')
   const saved = [...backups, point].filter((each) => each.clusterId === clusterId)
   const known: Known = {
     clusterId,
     knownRevision: Math.max(0, ...[...own, ...saved].map(({ revision }) => revision)),
     knownIndex: Math.max(0, ...own.map(({ index }) => index)),
-    whyRevisionUnknown: whyRevisionUnknown(hosts, clusterId, voters),
-    whyIndexUnknown: whyIndexUnknown(hosts, clusterId, voters),
+    whyRevisionUnknown: wanted ? severalHistories : whyRevisionUnknown(hosts, clusterId, voters),
+    whyIndexUnknown: wanted ? severalHistories : whyIndexUnknown(hosts, clusterId, voters),
   }
   // A member that is running without a leader also qualifies. Its data is read after it is stopped.
   const usable = seen.hosts
     .filter((host) => standingOf(host) === 'runs' || (host.database && standingOf(host) !== 'damaged'))
     .map(hostViewOf)
-    .filter((host) => host.member !== '' && host.clusterId === clusterId)
-  const survivor = survivorChoice(hosts, usable, known)
-  const snapshot = snapshotChoice(kept, known)
+    .filter((host) => host.member !== '' && isWanted(host))
+  // Terms and indexes of different histories cannot be compared.
+  const highest = Math.max(...usable.map(({ revision }) => revision))
+  const survivor = survivorChoice(
+    hosts,
+    usable.filter(({ revision }) => !wanted || revision === highest),
+    known,
+  )
+  const rivals = backups.filter(({ path }) => wanted?.backups.includes(path) ?? true)
+  const snapshot = snapshotChoice({ ...kept, backups: rivals }, known)
   const decision = verdict === 'no' ? undefined : decideRecovery(seen)
   const findings = decision ? [explain(decision.finding, findingContextOf(seen))] : []
   const decided = sentences(findings[0]?.message, decision?.way === 'none' && findings[0]?.remedy.text)
   const { recommend, because } =
-    decision?.way === 'restore'
-      ? chooseSource(seen, usable, { survivor, snapshot, newestBackup })
-      : { recommend: decision?.way ?? 'none', because: decided || `The cluster has not lost quorum: ${why}` }
+    wanted && (decision?.way ?? 'restore') === 'restore'
+      ? chooseHistory(survivor, wanted.backups.includes(snapshot.path) ? snapshot : none)
+      : decision?.way === 'restore'
+        ? chooseSource(seen, usable, { survivor, snapshot, newestBackup })
+        : {
+            recommend: decision?.way ?? 'none',
+            because: decided || `The cluster has not lost quorum: ${why}`,
+          }
   return {
     lost: recoverable,
     verdict,
     why,
     decision: findings[0]?.code ?? '',
     findings,
-    instead: verdict === 'no' ? adviceWhileServing(hosts, clusterId) : '',
+    instead: verdict === 'no' ? adviceWhileServing(seen, hosts, clusterId) : '',
+    conflicts: conflictsOf(seen),
     members: [...(membersIn(seen.etcd) ?? [])],
     hosts,
     ...known,
@@ -82,11 +100,12 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     backups: [...backups],
     newestBackup,
     point,
-    rejected: rejectedBefore(newestBackup, backups),
+    rejected: rejectedBefore(newestBackup, rivals),
     survivor,
     snapshot,
     losesBy: losesByWay(survivor.loses, snapshot.loses),
     mendFirst: decision?.way === 'none' ? decided : '',
+    unmounted: seen.hosts.filter(isUnmounted).map(({ host }) => host),
     recommend,
     because,
     needless: needlessRestore(recommend, because),
@@ -131,10 +150,36 @@ function chooseSource(
   )
 }
 
+const severalHistories = 'The cluster has had several histories, whose revisions cannot be compared.'
+
+/** Chooses between the best member and the best backup of the history that is to be recovered. */
+function chooseHistory(
+  survivor: RecoveryWay,
+  snapshot: RecoveryWay,
+): Pick<RecoverySurvey, 'recommend' | 'because'> {
+  // The revision of a running member is 0 until it can be read.
+  if (survivor.possible && (survivor.revision === 0 || survivor.revision >= snapshot.revision))
+    return {
+      recommend: 'survivor',
+      because: `The data on ${survivor.host} has writes that other members lack, and no backup is known to be newer.`,
+    }
+  return snapshot.possible
+    ? {
+        recommend: 'snapshot',
+        because: `The backup at revision ${snapshot.revision} has writes that the members have lost.`,
+      }
+    : { recommend: 'none', because: 'No copy of the lost writes is usable.' }
+}
+
 const names = (hosts: readonly HostView[]): string => hosts.map(({ host }) => host).join(', ')
 
 /** Returns what to do instead of a recovery when at least one member has a leader. */
-function adviceWhileServing(hosts: readonly HostView[], clusterId: string): string {
+function adviceWhileServing(seen: Observation, hosts: readonly HostView[], clusterId: string): string {
+  const wrong = judgeHistory(seen) ?? (seen.etcd.split && judgeSplit(seen))
+  if (wrong) {
+    const { message, remedy } = explain(wrong, findingContextOf(seen))
+    return `${sentences(message, remedy.text)}\n${remedy.command}`
+  }
   const members = hosts.filter(({ member }) => member !== '')
   const strays = members.filter((host) => host.answers && host.clusterId !== clusterId)
   const own = members.filter((host) => host.clusterId === clusterId)

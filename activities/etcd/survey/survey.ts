@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { backupWarnings } from '../backup/store.ts'
+import { backupLocations, type Backups, backupWarnings, findBackups } from '../backup/store.ts'
 import { inspection } from '../inspect/inspection.ts'
 import { type Finding, finding, sentences } from '../messages/finding.ts'
 import { setAsideByRestore } from '../observe/moves.ts'
@@ -11,6 +11,11 @@ import { diagnose } from '../rules/diagnose.ts'
 import { checkRemedies } from './check-remedies.ts'
 import { sshLine } from './ssh-line.ts'
 import { hostLines, memberLines, networkLines, summaryOf } from './tables.ts'
+import { ActionError, attempt } from '../../common/failure.ts'
+import { withinTime } from '../../common/within-time.ts'
+import { clusterHistory, noHistory } from '../history/copy.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
+import { withHistory } from '../observe/history.ts'
 
 const text = z.string()
 
@@ -40,6 +45,7 @@ export const surveyed = z.strictObject({
   findings: z
     .array(finding)
     .describe('Problems found, with evidence and remedies, in the same order as the advice'),
+  history: clusterHistory.describe('The place of each copy of the data in the history of the cluster'),
   moves: z.array(move).describe('Moves that were interrupted'),
   setAside: z
     .array(z.strictObject({ host: text.describe('The host'), path: text.describe('The directory') }))
@@ -79,7 +85,7 @@ const noStep: NextStep = {
 export const survey = defineAction({
   name: 'etcd.survey',
   title: 'inspect all members and hosts',
-  doc: "Examines a cluster and returns findings with remedies. Checks every member as etcd.inspect does, and checks every host over SSH: service, data, disk, clock, certificates, installed version, peer port connectivity, and anything that would prevent the next start. Reads etcd's log to determine why a member exited, and finds leftovers from interrupted runs. Works even if members or hosts are down or quorum is lost, and reports any checks that could not be completed. Changes nothing.",
+  doc: "Examines a cluster and returns findings with remedies. Checks every member as etcd.inspect does, and checks every host over SSH: service, data, disk, clock, certificates, installed version, peer port connectivity, and anything that would prevent the next start. Reads etcd's log to determine why a member exited, and finds leftovers from interrupted runs. Compares the served data with the members' logs, the backups and the last inspection to find lost writes. Works even if members or hosts are down or quorum is lost, and reports any checks that could not be completed. Changes nothing.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -96,10 +102,10 @@ export const survey = defineAction({
   output: surveyed,
   example: { cluster: 'demo' },
   timeoutMs: 15 * 60_000,
-  complete: (given) => ({ warnings: [], findings: [], next: noStep, ...given }),
+  complete: (given) => ({ warnings: [], findings: [], history: noHistory, next: noStep, ...given }),
   run: async ({ cluster: name, hash, plan }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const seen = await observe(askingEachHostOnce(context), cluster, { hash, details: true })
+    const seen = await observeWithHistory({ cluster, context: askingEachHostOnce(context) }, hash)
     const found = diagnose(seen, (host, script) => sshLine(context.inventory, host, script))
     const tryPlan = plan ? context.tryPlan : undefined
     const findings = tryPlan
@@ -111,6 +117,7 @@ export const survey = defineAction({
       summary: summaryOf(seen),
       warnings: backupWarnings(cluster),
       findings: [...findings],
+      history: seen.history ?? noHistory,
       moves: [...seen.moves],
       setAside: seen.quorum.lost === 'no' ? [] : setAsideByRestore(seen.hosts),
       unknown: [...seen.unknown],
@@ -125,6 +132,28 @@ export const survey = defineAction({
     }
   },
 })
+
+/** A backup destination that hangs must not hold up a diagnosis. */
+const listingMs = 30_000
+
+async function observeWithHistory(scope: ClusterScope, hash: boolean): Promise<Observation> {
+  const { context, cluster } = scope
+  const list = (signal: AbortSignal) =>
+    findBackups({ ...context, signal }, cluster.name, backupLocations(cluster, context))
+  const late = () => new ActionError(`The backups were not listed within ${listingMs / 1000} s.`)
+  const [seen, listed] = await Promise.all([
+    observe(context, cluster, { hash, details: true }),
+    attempt(() => withinTime({ ms: listingMs, signal: context.signal }, list, late)),
+  ])
+  const found: Backups =
+    'value' in listed ? listed.value : { backups: [], timelines: [], silent: [], unknown: [] }
+  // Unreachable hosts have findings of their own.
+  const silent = found.silent.filter(
+    (name) => !seen.hosts.some(({ host, reachable }) => host === name && !reachable),
+  )
+  const unread = 'why' in listed ? [listed.why] : silent.length > 0 ? found.unknown : []
+  return withHistory(scope, { ...seen, unknown: [...seen.unknown, ...unread] }, found, hash)
+}
 
 /** Converts findings into human-readable advice and a next step. */
 export function adviceOf(

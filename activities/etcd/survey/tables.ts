@@ -4,13 +4,14 @@ import { type MemberView, unknownLag } from '../inspect/inspection.ts'
 import { reclaimableBytes } from '../inspect/fragmentation.ts'
 import type { ObservedHost, Observation } from '../observe/observation.ts'
 import { countOf, alignedLines } from '../../../dsl/util/text.ts'
+import { lostCopies } from '../history/copy.ts'
 
 /** Returns the hosts whose members serve existing connections but do not accept new ones. */
 const closedHosts = (running: Observation['running']): readonly string[] =>
   running.filter(({ closed }) => closed !== '').map(({ host }) => host)
 
 /** Summarizes the cluster in one line. */
-export function summaryOf({ hosts, cluster, etcd, quorum, running }: Observation): string {
+export function summaryOf({ hosts, cluster, etcd, quorum, running, history }: Observation): string {
   const closed = closedHosts(running)
   if (etcd.split) return `${cluster}: MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
   const healthy = etcd.members.filter((one) => one.healthy && !closed.includes(one.host)).length
@@ -30,7 +31,7 @@ export function summaryOf({ hosts, cluster, etcd, quorum, running }: Observation
   const version =
     etcd.version === etcd.newestVersion ? etcd.version : `${etcd.version} to ${etcd.newestVersion}`
   return [
-    `${cluster}: ${healthy} of ${listed.length} members healthy`,
+    `${cluster}: ${lostCopies(history).length > 0 ? 'COMMITTED WRITES LOST, ' : ''}${healthy} of ${listed.length} members healthy`,
     ...(gone > 0 ? [`${gone} more only in the inventory`] : []),
     ...(unseen > 0 ? [`${unseen} unknown`] : []),
     ...(closed.length > 0 ? [`${closed.length} CLOSED TO NEW CLIENTS`] : []),
@@ -105,9 +106,10 @@ function diskText({ freeBytes, diskBytes, logFreeBytes, logDiskBytes }: Observed
 
 const partOf = ({ member, leftOut }: ObservedHost): string => member || (leftOut ? 'left out' : 'spare')
 
-function serviceText({ member, service, fenced, fenceDamaged }: ObservedHost): string {
+function serviceText({ member, service, fenced, fenceDamaged, masked }: ObservedHost): string {
   const expected = member === '' ? 'stopped' : 'running'
   const state = service === expected || service === 'unknown' ? service : service.toUpperCase()
+  if (masked) return `${state}, masked`
   return fenced ? `${state}, fenced` : fenceDamaged ? `${state}, fence damaged` : state
 }
 
@@ -128,10 +130,12 @@ export function networkLines({ ways }: Observation): string[] {
   if (ways.length === 0) return ['Connectivity could not be checked from any host.']
   const targets = [...new Set(ways.map(({ to }) => to))]
   const sources = [...new Set(ways.map(({ from }) => from))]
-  if (ways.every(({ state }) => state === 'open'))
+  if (ways.every(({ state, dropsLarge }) => state === 'open' && !dropsLarge))
     return [`${sources.join(', ')}: each can reach the peer port on ${targets.join(', ')}.`]
-  const cell = (from: string, to: string) =>
-    marks[ways.find((way) => way.from === from && way.to === to)?.state ?? 'unknown']
+  const cell = (from: string, to: string) => {
+    const { state = 'unknown', dropsLarge } = ways.find((way) => way.from === from && way.to === to) ?? {}
+    return dropsLarge ? 'SMALL ONLY' : marks[state]
+  }
   const rows = sources.map((from) => [from, ...targets.map((to) => cell(from, to))])
   return table(['from \\ to', ...targets], rows)
 }

@@ -24,7 +24,12 @@ export async function startSite(options: SiteOptions) {
     loadInventory: () => loadInventory(lab.inventory),
     record: unrecorded,
     // This stands in for the audit log. The tests start one run at a time, so no other run is ever active.
-    runs: { open: async () => [], idOf: async (key) => key, actionsOf: async () => [] },
+    runs: {
+      open: async () => [],
+      idOf: async (key) => key,
+      latest: async () => [],
+      actionsOf: async () => [],
+    },
     ssh: { reconnectMs: 3000 },
   })
   return {

@@ -14,7 +14,10 @@ import {
  * are healthy except for the given changes.
  */
 export interface Sample extends Partial<
-  Pick<Observation, 'slow' | 'moves' | 'isCompacted' | 'controlPlane' | 'readdressed' | 'running' | 'unknown'>
+  Pick<
+    Observation,
+    'slow' | 'moves' | 'isCompacted' | 'controlPlane' | 'readdressed' | 'running' | 'unknown' | 'history'
+  >
 > {
   readonly quorum?: Partial<Observation['quorum']>
   readonly members?: number
@@ -47,6 +50,7 @@ export function sampleSurvey(sample: Sample = {}): Observation {
   return {
     cluster: 'demo',
     at,
+    ...(sample.history && { history: sample.history }),
     slow: sample.slow ?? [],
     etcd: {
       clusterId: 'c1',

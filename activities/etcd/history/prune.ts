@@ -3,20 +3,24 @@ import { z } from 'zod'
 import { type BackupStore, isNoHost, type StoreDestination } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
-import { directoryOf, filesAt, pathIn } from './files.ts'
+import { directoryOf, filesAt, pathIn } from '../backup/files.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { readClusterId, readRepository, type Repository } from './repository.ts'
-import { type Backup, directoriesOf, findBackupDefect, writableDestinations } from './store.ts'
-import type { Lineage } from './timeline.ts'
+import { readClusterId, readRepository, type Repository } from '../backup/repository.ts'
+import { type Backup, directoriesOf, findBackupDefect, writableDestinations } from '../backup/store.ts'
+import type { Lineage } from '../backup/timeline.ts'
 import { hostsOf } from '../client/pool.ts'
 import { removeArgv } from '../../host/files/shell-functions.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
+import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
+import { findLostBackups } from './lost-backups.ts'
+import { servingHost } from './served.ts'
 
 export const backupPrune = defineAction({
   name: 'backup.prune',
   title: 'remove old backups',
-  doc: "Removes a cluster's old backups according to the retention policy in the inventory, separately for each destination. Verifies the newest backups until it has found `keep` valid ones, then removes all backups older than those. In a bucket, verification stops at the first valid backup, and locked objects are left in place. If `maxAge` is set, a backup is removed only if it is also older than `maxAge`. With continuous backup, the backup must also be older than the retained changes. Removes only backups that are known to belong to this cluster's lineage, and skips destinations that could not be listed completely. Removes nothing if there are fewer than `keep` valid backups. Does nothing if the inventory has no `backup` section.",
+  doc: "Removes a cluster's old backups according to the retention policy in the inventory, separately for each destination. Verifies the newest backups until it has found `keep` valid ones, then removes all backups older than those. In a bucket, verification stops at the first valid backup, and locked objects are left in place. If `maxAge` is set, a backup is removed only if it is also older than `maxAge`. With continuous backup, the backup must also be older than the retained changes. Removes only backups that are known to belong to this cluster's lineage, and skips destinations that could not be listed completely. If the cluster has lost writes, keeps the backups from before the loss. Removes nothing if there are fewer than `keep` valid backups. Does nothing if the inventory has no `backup` section.",
   effect: 'destroy',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
@@ -96,17 +100,34 @@ async function prunePlace(
     if (isTrusted || (await findBackupDefect(context, backup)) === '') sound.push(backup)
   }
   const [removed, locked]: [Backup[], Backup[]] = [[], []]
-  for (const [number, backup] of backupsToPrune(backups, sound, store, Date.now()).entries()) {
+  const due = backupsToPrune(backups, sound, store, Date.now())
+  const needed = due.length === 0 ? [] : await findNeeded({ context, cluster }, found, due)
+  for (const [number, backup] of due.entries()) {
+    if (needed.includes(backup)) continue
     const isGone = await removeBackup(context, backup, at === 0 ? String(number) : `${at}.${number}`)
     ;(isGone ? removed : locked).push(backup)
   }
-  const conflict = `${inConflict} backups in ${place.host ?? place.directory} were not removed because later backups with the same cluster ID have lower revisions. If two clusters share this ID, give each its own backup destination. Otherwise, move the older backups elsewhere.`
+  const conflict = `${inConflict} backups in ${place.host ?? place.directory} were not removed because later backups with the same cluster ID have lower revisions. If two clusters share this ID, give each its own backup destination. Otherwise, the cluster has lost writes: run etcd-inspect.`
+  const lost = `Backups in ${place.host ?? place.directory} were not removed because the cluster has lost writes that they can restore. Run etcd-inspect.`
   return {
     removed,
     kept: all.filter((backup) => !removed.includes(backup)),
     why: whyNothingRemoved(store, place, { sound: sound.length, locked: locked.length }),
-    problems: inConflict > 0 ? [conflict] : [],
+    problems: inConflict > 0 ? [conflict] : needed.length > 0 ? [lost] : [],
   }
+}
+
+/** Returns the backups that must stay because they predate a loss of writes, and so may be needed to restore them. */
+async function findNeeded(scope: ClusterScope, found: Repository, due: readonly Backup[]) {
+  const serving = servingHost(
+    scope,
+    await inspectCurrentMembers(scope.context, scope.cluster.name, ['NOSPACE']),
+  )
+  if (!serving) return []
+  const { lost } = await findLostBackups(serving, found, (backup) => due.includes(backup))
+  return due.filter(({ manifest }) =>
+    lost.some(({ clusterId, at }) => clusterId === manifest.clusterId && at >= manifest.takenAt),
+  )
 }
 
 /**
@@ -129,7 +150,9 @@ export function prunable(all: readonly Backup[], lineage: Lineage) {
       if (revision > (lowest = Math.min(lowest, revision))) inConflict.add(backup)
   }
   const sorted = own.toSorted((a, b) => b.era.fromMs - a.era.fromMs).map(({ backup }) => backup)
-  return { backups: sorted.filter((backup) => !inConflict.has(backup)), inConflict: inConflict.size }
+  // A restore or an accepted loss has settled the conflicts of earlier timelines, so they are not reported again.
+  const open = own.filter(({ backup, era }) => era === lineage.eras[0] && inConflict.has(backup))
+  return { backups: sorted.filter((backup) => !inConflict.has(backup)), inConflict: open.length }
 }
 
 /** Removes a backup. Returns false if it is locked. */

@@ -1,0 +1,30 @@
+import { list, message, sentences } from './finding.ts'
+
+type LostWrites = {
+  readonly cluster: string
+  /** The data that is served, and the copies that have more, as noun phrases. */
+  readonly served: string
+  readonly newer: readonly string[]
+  /** The hosts whose etcd runs without its data disk. */
+  readonly unmounted: readonly string[]
+  readonly restorable: boolean
+  readonly overtaken: boolean
+}
+
+export const ofHistory = {
+  'writes-lost': message(
+    'The cluster serves an older or different history than it is known to have had, and no recorded restore explains that.',
+    ({ cluster, served, newer, unmounted, restorable, overtaken }: LostWrites) =>
+      sentences(
+        `${cluster} has lost committed writes, for example because members started empty or from old data. It serves ${served}, which does not continue ${newer.join(' or ')}.`,
+        unmounted.length > 0
+          ? `The data disk is not mounted on ${list(unmounted)}, and may have all of those writes. Mount it once etcd is stopped.`
+          : !restorable &&
+              'No copy of those writes was found. If you have one, pass it to etcd-restore-over.',
+        restorable &&
+          'To keep the served data instead, as after a deliberate reset or clone, run etcd-accept-loss once.',
+        overtaken &&
+          'The cluster has had more writes since then, and the two histories cannot be merged. Decide which to keep.',
+      ),
+  ),
+}

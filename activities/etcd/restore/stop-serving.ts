@@ -1,0 +1,115 @@
+import { z } from 'zod'
+import { memberStopped } from '../../../dsl/inventory/cluster-model.ts'
+import { allOf } from '../../common/answer.ts'
+import { ActionError } from '../../common/failure.ts'
+import { memberOn } from '../../common/look-up.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
+import { defineAction, type Precondition } from '../../engine/action/action.ts'
+import { findBandwidth } from '../backup/bandwidth.ts'
+import { loginReadable } from '../backup/etcdctl-access.ts'
+import { keepSnapshot } from '../backup/keep-snapshot.ts'
+import { backupSource, canTakeOn, recipientsValid } from '../backup/preconditions.ts'
+import { tagOf, takeSnapshot } from '../backup/snapshot.ts'
+import { findBackups, ownDirectory } from '../backup/store.ts'
+import type { EndpointStatus } from '../client/answers.ts'
+import { asEtcdError, EtcdError } from '../client/errors.ts'
+import { endpointOn } from '../history/served.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { isRejection } from '../inspect/serving.ts'
+import { examineSilent } from '../inspect/silent-member.ts'
+import { stopMember } from '../service/actions.ts'
+import { jobStorable, onHosts, serviceManagerRight } from '../service/preconditions.ts'
+
+const sourcesUsable: Precondition<{ readonly cluster: string; readonly hosts: readonly string[] }> = {
+  name: backupSource.name,
+  requires: 'The leader of each cluster that is serving has etcdctl and enough free space for a snapshot.',
+  inputs: ['cluster', 'hosts'],
+  check: async ({ cluster, hosts }, context) => {
+    const serving = await waitForAll(hosts.map((host) => readServing(etcdHost({ cluster, host }, context))))
+    const asked = { cluster, avoid: '', beforeDefragment: false }
+    return allOf(
+      await Promise.all(sourcesAmong(serving.flat()).map(({ host }) => canTakeOn(context, asked, host.name))),
+    )
+  },
+}
+
+export const serviceStopServing = defineAction({
+  name: 'service.stopServing',
+  title: 'back up and stop every cluster on the hosts',
+  doc: "Stops etcd on several hosts, whether they run a healthy cluster, an unhealthy one or several. The quorum guard does not apply. Instead, it first takes a verified snapshot of each cluster that is serving, and stops nothing if that fails. The snapshots are encrypted like backups. They stay in backups/stopped in the host's work directory, where no recovery chooses them by itself and pruning does not remove them.",
+  effect: 'disrupt',
+  service: 'stops',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster that the hosts belong to'),
+    hosts: z.array(z.string()).min(1).describe('The hosts to stop etcd on'),
+  }),
+  output: z.strictObject({ backups: z.array(z.string()).describe('The snapshots, as HOST:PATH') }),
+  example: { cluster: 'demo', hosts: ['host-1', 'host-2', 'host-3'] },
+  timeoutMs: 2 * 60 * 60_000,
+  preconditions: [
+    recipientsValid,
+    loginReadable,
+    sourcesUsable,
+    ...[serviceManagerRight, jobStorable].map(onHosts),
+  ],
+  harm: () => ({ kind: 'outage' }),
+  predict: ({ hosts }, model) => hosts.reduce(memberStopped, model),
+  run: async ({ cluster, hosts: names }, context) => {
+    // The snapshots' jobs must not have the same keys as those of the stops.
+    const saving = { ...context, step: `${context.step}/backup` }
+    const hosts = names.map((host) => etcdHost({ cluster, host }, saving))
+    const readSaved = async () => {
+      const { backups } = await findBackups(context, cluster, hosts.map(placeOn))
+      return backups.filter(({ manifest, present }) => present && manifest.run === context.run.id)
+    }
+    const [saved, serving] = await Promise.all([readSaved(), waitForAll(hosts.map(readServing))])
+    const sources = sourcesAmong(serving.flat()).filter(
+      ({ host }) => !saved.some((one) => one.host === host.name),
+    )
+    await waitForAll(sources.map(save))
+    await waitForAll(names.map((host) => stopMember({ cluster, host, alone: true }, context)))
+    return { backups: (await readSaved()).map(({ host, path }) => `${host}:${path}`) }
+  },
+})
+
+const placeOn = ({ name, remote }: EtcdHost) => ({ host: name, directory: `${ownDirectory(remote)}/stopped` })
+
+interface Serving {
+  readonly host: EtcdHost
+  readonly status: EndpointStatus
+}
+
+/** Returns the host's etcd if it is serving. Throws if it may be serving but cannot be backed up. */
+async function readServing(host: EtcdHost): Promise<readonly Serving[]> {
+  const { name, context } = host
+  const status = await endpointOn(host).status({ signal: context.signal }).catch(asEtcdError)
+  if (!(status instanceof EtcdError)) {
+    // A cluster with a CORRUPT alarm serves no keys. Source: etcd, `applierV3Corrupt`.
+    const isCorrupt = status.alarms.some(({ kind }) => kind === 'CORRUPT')
+    return status.leader === '0' || status.isLearner || isCorrupt ? [] : [{ host, status }]
+  }
+  if (status.code === 'noLeader') return []
+  if (!isRejection(status) && (await examineSilent(host, { member: 'etcd', host: name })).state !== 'alive')
+    return []
+  throw new ActionError(`etcd on ${name} cannot be backed up, so nothing was stopped: ${status.message}`)
+}
+
+/** Returns every leader, even if several have the same IDs, and the followers whose leader is on another host. */
+function sourcesAmong(all: readonly Serving[]): readonly Serving[] {
+  const leaders = all.filter(({ status }) => status.leader === status.memberId)
+  const follows = ({ status }: Serving) =>
+    leaders.some((one) => one.status.memberId === status.leader && one.status.clusterId === status.clusterId)
+  return [...leaders, ...all.filter((one) => !follows(one))]
+}
+
+async function save({ host, status }: Serving): Promise<void> {
+  const { name, cluster, context } = host
+  const { clusterId, memberId, version, dbSizeBytes } = status
+  const place = placeOn(host)
+  const bytesPerSecond = await findBandwidth(context, cluster)
+  const asked = { ...place, cluster, from: name, tag: tagOf(context), dbSizeBytes, bytesPerSecond }
+  const taken = await takeSnapshot(context, asked)
+  const source = { clusterId, memberId, version, member: memberOn(cluster, name) ?? name }
+  await keepSnapshot(host, [place], { from: name, taken, bytesPerSecond, source, memberHosts: [] })
+}

@@ -1,0 +1,32 @@
+# yaml-language-server: $schema=../docs/runbook-test.schema.json
+inputs: { cluster: demo }
+
+given:
+  etcd.survey:
+    summary: 'demo: 2 of 3 members healthy'
+    advice: [Mount the disk.]
+    hosts:
+      - { host: host-1, member: etcd-1, reachable: true, service: running }
+      - { host: host-2, member: etcd-2, reachable: true, service: stopped }
+      - { host: host-3, member: etcd-3, reachable: false, service: unknown }
+  service.stopServing: { backups: ['host-1:/b1'] }
+
+tests:
+  - name: the reachable members stop after an approval
+    decide: [approve]
+    expect:
+      changes: [service.stopServing: { hosts: [host-1, host-2] }]
+      outputs: { backups: ['host-1:/b1'] }
+
+  - name: a rejection changes nothing
+    decide: [reject]
+    expect: { end: failed, changes: [] }
+
+  - name: it needs a reachable host
+    given: { etcd.survey: { hosts: [] } }
+    expect: { end: failed, message: No host of demo is reachable, changes: [] }
+
+  - name: a rollback starts only the members that were running
+    given: { service.stopServing: { unknown: host-2 does not answer. } }
+    decide: [approve, rollback]
+    expect: { end: rolledBack, includes: [service.startTogether: { hosts: [host-1] }] }

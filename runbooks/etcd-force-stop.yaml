@@ -1,0 +1,51 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-force-stop
+title: Back up and stop a cluster that is unhealthy or split
+situation: The cluster has lost writes or has split
+description: |
+  Use this to stop members that serve the wrong data, for example because they started without their data disk. After
+  approval, the run backs up each cluster that is serving on the members' hosts, and stops etcd on all of them that it
+  can reach. It does not check that they can start again, and it cannot be approved in advance. Afterwards, run
+  etcd-inspect. For a healthy cluster, use etcd-stop-cluster.
+inputs:
+  cluster: { type: cluster, description: The cluster to stop }
+
+checks:
+  - id: before
+    uses: etcd.survey
+    with: { hash: false }
+  - set:
+      hosts: ${{ steps.before.hosts.map(h, h.member != "" && h.reachable, h.host) }}
+      running: ${{ steps.before.hosts.map(h, h.member != "" && h.service == "running", h.host) }}
+  - name: a member can be reached
+    assert:
+      - that: vars.hosts.size() > 0
+        else: No host of ${{ inputs.cluster }} is reachable over SSH. ${{ steps.before.advice[0] }}
+
+steps:
+  - id: consent # The codes are those of a recovery's question, so etcd-restore-over does not ask twice.
+    name: accept an outage of ${{ inputs.cluster }}
+    onFailure: fail
+    approve:
+      covers: { harm: outage }
+      consequences:
+        - { kind: problem, code: state, text: '${{ steps.before.summary }}.' }
+        - kind: change
+          code: back-up-and-stop
+          text: back up every cluster that is serving, and stop etcd on ${{ vars.hosts.join(', ') }}.
+        - { kind: effect, code: outage, text: '${{ inputs.cluster }} is down until it is recovered.' }
+        - kind: note
+          text: No data is changed. If you then bring back other data, the writes served now remain in that backup.
+      message: ${{ steps.before.advice[0] }}
+  - id: stop
+    uses: service.stopServing
+    with: { hosts: '${{ vars.hosts }}' }
+    undo:
+      - if: vars.running.size() > 0
+        uses: service.startTogether
+        with: { hosts: '${{ vars.running }}' }
+
+outputs:
+  stopped: ${{ vars.hosts }}
+  backups: ${{ steps.stop.backups }}

@@ -1,0 +1,123 @@
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from '@jest/globals'
+import type { Finding } from '../../activities/etcd/messages/finding.ts'
+import { campaignTest } from '../support/breadth.ts'
+import { countedRun } from '../support/counted-run.ts'
+import { type LabActions, startLabActions } from '../support/lab-actions.ts'
+import { eventually } from '../support/until.ts'
+
+// Members that start empty get their former IDs, so only the history tells them apart from the real ones.
+
+let at: LabActions
+const members = ['h1', 'h2', 'h3']
+
+beforeEach(async () => {
+  const store = () => `$&\n    backup: { host: h4, directory: ${join(at.root, 'backups')}, keep: 1 }`
+  at = await startLabActions({ inventory: (text) => text.replace(/^ {4}spares:.*/m, store()) })
+  await write('h1', 'old/1', 'old/2', 'old/3')
+})
+afterEach(() => at?.close())
+
+const etcdctl = (host: string, ...words: string[]) =>
+  eventually(async () => {
+    const { address, clientPort } = at.lab.host(host)
+    const { code, output } = await at.lab.run(host, 'etcdctl', [
+      '--endpoints',
+      `${address}:${clientPort}`,
+      ...words,
+    ])
+    expect(code).toBe(0)
+    return output
+  })
+
+async function write(host: string, ...keys: string[]): Promise<void> {
+  for (const key of keys) await etcdctl(host, 'put', key, 'x')
+}
+
+const keys = async () => (await etcdctl('h2', 'get', '', '--prefix', '--keys-only')).match(/(old|new)\/\d/g)
+
+async function wipe(hosts: readonly string[]): Promise<void> {
+  for (const host of members) await at.lab.run(host, 'etcd-stop')
+  for (const host of hosts) rmSync(join(at.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+}
+
+async function startEmpty(hosts: readonly string[]): Promise<void> {
+  await wipe(hosts)
+  await Promise.all(hosts.map((host) => at.lab.startHost(host)))
+  await write('h2', 'new/1')
+  for (const host of hosts) await etcdctl(host, 'get', 'new/1')
+}
+
+async function urgent(): Promise<readonly Finding[]> {
+  return (await at.act('etcd.survey'))['findings'].filter(({ severity }: Finding) => severity === 'urgent')
+}
+
+/** Runs a runbook to its end, and returns how many approvals it asked for. */
+async function run(runbook: string, inputs = {}): Promise<number> {
+  let asked = 0
+  const answer = () => (asked++, 'approve' as const)
+  expect((await countedRun(at.environment, runbook, inputs, { answer })).end).toMatchObject({ kind: 'done' })
+  return asked
+}
+
+test('the one member with the data wins over an empty majority', async () => {
+  await startEmpty(['h2', 'h3'])
+  const [first, ...others] = await urgent()
+  expect(first).toMatchObject({ code: 'writes-lost', remedy: { kind: 'run', runbook: 'etcd-restore-over' } })
+  expect(others.map(({ remedy }) => remedy.command).join('')).toBe('')
+  expect((await at.act('etcd.member.down', { member: 'etcd-1' }))['ownWrites']).toContain(
+    '"old/3", "old/2", "old/1"',
+  )
+  expect((await countedRun(at.environment, 'etcd-start-members', {})).end).toMatchObject({ kind: 'failed' })
+  expect(await run('etcd-restore-over', { stable: '0s' })).toBe(1)
+  expect(await keys()).toEqual(['old/1', 'old/2', 'old/3'])
+  expect(await urgent()).toEqual([])
+})
+
+campaignTest('a reset that has caught up keeps its earlier backup until the loss is accepted', async () => {
+  const { path } = await at.act('etcd.backup')
+  await startEmpty(members)
+  await write('h2', 'new/2', 'new/3', 'new/4', 'new/5')
+  await at.act('etcd.backup')
+  expect(await at.act('backup.prune')).toMatchObject({ removed: [], problems: [expect.any(String)] })
+  expect(await urgent()).toMatchObject([{ code: 'writes-lost', remedy: { kind: 'person' } }])
+  expect(await run('etcd-accept-loss')).toBe(1)
+  expect(await urgent()).toEqual([])
+  expect((await at.act('backup.prune'))['removed']).toContain(`h4:${path}`)
+})
+
+campaignTest(
+  'after an accepted loss, the member that had the writes is replaced without another question',
+  async () => {
+    await startEmpty(['h2', 'h3'])
+    await run('etcd-accept-loss')
+    const [first] = await urgent()
+    expect(first).toMatchObject({ code: 'member-has-other-writes', remedy: { inputs: { to: 'h1' } } })
+    expect(await run('etcd-replace-member', { ...first?.remedy.inputs, stable: '0s' })).toBe(0)
+    expect(await urgent()).toEqual([])
+  },
+)
+
+const configOn = (host: string) => at.lab.host(host).layout.environment
+
+campaignTest('a backup has the settings for hosts without a configuration', async () => {
+  for (const host of members) appendFileSync(configOn(host), 'ETCD_QUOTA_BACKEND_BYTES=3000000000\n')
+  await at.act('etcd.backup')
+  await wipe(members)
+  for (const host of [...members, 'h4']) rmSync(configOn(host), { force: true })
+  await run('etcd-recover', { stable: '0s' })
+  expect(await keys()).toEqual(['old/1', 'old/2', 'old/3'])
+  expect(await etcdctl('h3', 'endpoint', 'status', '-w', 'json')).toContain('"dbSizeQuota":3000000000')
+})
+
+campaignTest("a spare gets a quota that is not in the member's file", async () => {
+  const text = readFileSync(configOn('h1'), 'utf8')
+  appendFileSync(configOn('h1'), 'ETCD_QUOTA_BACKEND_BYTES=3000000000\n')
+  await at.lab.run('h1', 'etcd-stop')
+  await at.lab.startHost('h1')
+  await write('h1', 'old/4')
+  writeFileSync(configOn('h1'), text)
+  await at.act('etcd.config.write', { member: 'etcd-1', from: 'h1', host: 'h4' })
+  expect(readFileSync(configOn('h4'), 'utf8')).toMatch(/QUOTA_BACKEND_BYTES=.?3000000000/)
+})
