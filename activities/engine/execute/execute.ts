@@ -33,7 +33,13 @@ import { withinTime } from '../../common/within-time.ts'
 import { workerFiles } from './worker-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { auditOutageCode, auditWaitMs, type Outage, outageIn } from '../../../dsl/util/outage.ts'
-import { cancelledFailure, type OutageWait, outlastOutage, stoppedFailure } from './outage.ts'
+import {
+  cancelledFailure,
+  type OutageWait,
+  outlastOutage,
+  stoppedFailure,
+  waitingProgress,
+} from './outage.ts'
 
 /** One attempt at an action. */
 export interface Attempt extends HeldLocks {
@@ -71,7 +77,7 @@ export async function executeAction(
   environment: Environment,
   attempt: Attempt,
 ): Promise<Json> {
-  const heartbeat = startHeartbeat(attempt)
+  const heartbeat = startHeartbeat(attempt, (): boolean => record.isHanging())
   const wait = waitOf(attempt, heartbeat.show, environment.recordWaitMs)
   const record = recordedCall({ action, request, environment, attempt, wait })
   try {
@@ -361,12 +367,13 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
  * Sends a heartbeat with the latest progress about once a second. Actions that finish sooner send none, because their
  * completion would have to wait for the heartbeat response.
  */
-function startHeartbeat(attempt: Attempt) {
-  let shown: Json = null
-  const timer = setInterval(() => attempt.heartbeat(shown), 1000)
+function startHeartbeat(attempt: Attempt, isLogHanging: () => boolean) {
+  let shown: Progress | null = null
+  const latest = () => (isLogHanging() ? waitingProgress(shown?.auditOutage) : shown)
+  const timer = setInterval(() => attempt.heartbeat(asJson(latest())), 1000)
   return {
     show(progress: Progress) {
-      shown = asJson(progress)
+      shown = progress
     },
     stop: () => clearInterval(timer),
   }

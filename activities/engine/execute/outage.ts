@@ -28,11 +28,16 @@ export async function outlastOutage<Value>(
       const outage = outageIn(error)
       if (outage === undefined || isLast) throw error
       endMs ??= performance.now() + waitMs
-      onProgress({ text: 'waiting for the audit log', auditOutage: outage.message })
+      onProgress(waitingProgress(outage.message))
     }
     await sleep(pauseMs, undefined, { signal })
   }
 }
+
+export const waitingProgress = (auditOutage = 'It is not responding.'): Progress => ({
+  text: 'waiting for the audit log',
+  auditOutage,
+})
 
 export const outageAdvice = 'Restore write access to the audit log, then retry'
 

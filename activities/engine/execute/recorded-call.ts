@@ -60,6 +60,7 @@ export function recordedCall(call: Call) {
     return why
   }
   return {
+    isHanging: log.isHanging,
     get recorder() {
       return recorder
     },

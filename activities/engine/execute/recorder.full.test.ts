@@ -36,6 +36,7 @@ afterAll(() => lab.stop())
 type Work = (context: ActionContext) => Promise<unknown>
 
 interface How {
+  readonly heartbeat?: (progress: Json) => void
   readonly effect?: Effect
   readonly number?: number
   readonly check?: () => Promise<Answer>
@@ -49,7 +50,10 @@ const attemptNumber = (number: number) => ({
   heartbeat: () => undefined,
 })
 
-function perform(work: Work, { effect = 'change', number = 1, probe, check }: How = {}): Promise<Json> {
+function perform(
+  work: Work,
+  { effect = 'change', number = 1, probe, check, heartbeat }: How = {},
+): Promise<Json> {
   const action = defineAction({
     name: 'test.act',
     title: 'act',
@@ -67,7 +71,7 @@ function perform(work: Work, { effect = 'change', number = 1, probe, check }: Ho
     action,
     { run: { id: 'r', key: 'k', runbook: 'b', hash: 'h' }, step: 's', with: {}, undo: false },
     environment,
-    attemptNumber(number),
+    { ...attemptNumber(number), ...(heartbeat && { heartbeat }) },
   )
 }
 
@@ -214,6 +218,16 @@ describe('while the record cannot be written', () => {
       message: expect.stringMatching(/^test\.act did not run\. .*The disk is full\. Restore write access/),
     })
     expect(isThere('never')).toBe(false)
+  })
+
+  test('a write that hangs is shown before it fails', async () => {
+    const shown: Json[] = []
+    record.before = () =>
+      eventually(async () =>
+        expect(shown).toContainEqual(expect.objectContaining({ auditOutage: expect.any(String) })),
+      )
+    const done = perform(async () => 'done', { heartbeat: (progress) => void shown.push(progress) })
+    await expect(done).resolves.toEqual({ said: 'done' })
   })
 
   test('an action that ignores the error fails too', async () => {

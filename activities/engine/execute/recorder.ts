@@ -21,6 +21,8 @@ export function attemptLog({ action, request, environment: { record }, attempt }
   const pending: RecordEntry[] = []
   let count = 0
   let timer: NodeJS.Timeout | undefined
+  let isWriting = false
+  let unwrittenSinceMs: number | undefined
   const inTurn = turns()
 
   const flush = async (more: readonly RecordEntry[]): Promise<void> => {
@@ -28,14 +30,23 @@ export function attemptLog({ action, request, environment: { record }, attempt }
     timer = undefined
     const entries = [...pending, ...more]
     if (entries.length === 0) return
-    for (const { blobs } of entries) for (const blob of blobs) await record.putBlob(blob)
-    await record.append(entries.map(({ event }) => event))
+    unwrittenSinceMs ??= performance.now()
+    isWriting = true
+    try {
+      for (const { blobs } of entries) for (const blob of blobs) await record.putBlob(blob)
+      await record.append(entries.map(({ event }) => event))
+    } finally {
+      isWriting = false
+    }
+    unwrittenSinceMs = undefined
     pending.length = 0
   }
   const write = (more: readonly RecordEntry[]): Promise<void> => inTurn(() => flush(more))
   return {
     /** True if the attempt may have changed something. If it is a repeat, the worker that died may have done so. */
     touched: attempt.number > 1 && action.effect !== 'read',
+    /** True while a write is overdue. Several writes may have to time out in turn before the step is interrupted. */
+    isHanging: () => isWriting && performance.now() - (unwrittenSinceMs ?? Infinity) > overdueMs,
     entries(): MakeEntry {
       const number = ++count
       return (name, data, { host, blobs = [] } = {}) => ({
@@ -75,6 +86,7 @@ export function attemptLog({ action, request, environment: { record }, attempt }
 }
 
 const laterMs = 1000
+const overdueMs = 5000
 
 /**
  * Creates the recorder for one pass through an action. A change never waits for the audit log, because the checks that
