@@ -36,6 +36,15 @@ tests:
         - service.start: { host: host-2 }
       never: [etcd.config.set, etcd.backup]
 
+  - name: a quota that stops writes ends the wait for the first member
+    given:
+      etcd.reconfigure.check:
+        stopsWrites: true
+        order: [{ name: etcd-2, host: host-2, id: '2222222222222222' }]
+      writable: { alarms: [NOSPACE on etcd-2] }
+    decide: [approve]
+    expect: { end: waiting, message: demo rejects all writes }
+
   - name: a cluster with a problem is refused
     given: { etcd.inspect: { members: [{}, {}, { reachable: false }] } }
     expect: { end: failed, message: etcd-3 does not answer, changes: [] }

@@ -10,7 +10,7 @@ description: |
   and certificates are kept next to the new ones, and a rollback restores them. A single-member cluster is unavailable
   during the restart, so the run asks for approval first. So it does if the database already exceeds a new quota. It
   warns about a quota near the database's size, a lower request limit, an election timeout of less than 10 heartbeats,
-  and turning off compaction, certificate authentication or fsync.
+  turning compaction on or off, and turning off certificate authentication or fsync.
 inputs:
   cluster: { type: cluster, description: The cluster to change }
   settings:
@@ -64,7 +64,10 @@ steps:
             ${{ steps.before.voters == 1 ? "It will be unavailable while that member is stopped, usually for a few seconds."
             : "The members restart in turn." }}
         - { if: '!inputs.backup', kind: effect, text: No backup is taken first. }
-        - { kind: undo, text: 'Until the run ends, a rollback restores the old settings.' }
+        - kind: undo
+          text: >-
+            ${{ steps.plan.stopsWrites ? "You must then raise the quota by hand."
+            : "If a step fails, you can roll back to the old settings." }}
   - set: { warnings: '${{ steps.plan.warnings }}' }
   - name: compare the quota with the database again # It may have grown while the question was open.
     if: '"quota-backend-bytes" in steps.plan.settings'
@@ -109,6 +112,17 @@ steps:
         uses: etcd.config.set
         undo: etcd.config.restore
       - call: etcd.start
+      - id: writable # An alarm does not clear by itself, so do not wait for the next gate to time out.
+        name: ${{ inputs.cluster }} still accepts writes
+        if: steps.plan.stopsWrites
+        gate: etcd.inspect
+        with: { hash: false }
+        until: gate.alarms.size() == 0
+        stable: 5s
+        timeout: 20s
+        else: >-
+          ${{ inputs.cluster }} rejects all writes, and a rollback cannot restart members during an alarm. Abort, then run
+          etcd-inspect for the steps to raise the quota on ${{ member.host }}
       - call: etcd.healthy-again
   - call: etcd.same-data
 

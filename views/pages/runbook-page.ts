@@ -140,7 +140,10 @@ function approvalsAndChecks({ steps, actions }: Program): string {
   })
   const skippable = all.filter((step) => step.skippable).map((step) => titleOf(step, actions, proseOf))
   return [
-    ...approvals.map((step) => `The run asks for approval: ${proseOf(step.message)}`),
+    ...approvals.map(
+      (step) =>
+        `The run asks for approval: ${proseOf(step.message) || `${titleOf(step, actions, proseOf)}.`}`,
+    ),
     ...all.flatMap((step) =>
       step.kind === 'ask' ? [`The run asks for a value: ${proseOf(step.message)}`] : [],
     ),

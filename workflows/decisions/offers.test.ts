@@ -47,6 +47,11 @@ test.each<[Parameters<typeof notOffered>[0], Partial<RunSituation>, string | und
     { phase: 'rollingBack', waiting: undefined },
     'No step is waiting for a decision: the run is rolling back.',
   ],
+  [
+    'rollback',
+    { phase: 'running', waiting: undefined },
+    'No step is waiting for a decision: the run is running. You can roll back once a step fails or times out. Cancelling undoes nothing.',
+  ],
   ['approve', { waiting: undefined }, 'The question has just been answered.'],
   ['pause', { paused: true }, 'The run is already paused. Send "resume" to continue.'],
   ['pause', { cancelRequested: true }, 'The run is being cancelled and will stop before its next step.'],

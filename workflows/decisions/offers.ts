@@ -28,6 +28,8 @@ export function notOffered(name: UpdateName, run: RunSituation): string | undefi
     return `The run has finished (${phaseWords(run.phase)}) and no longer accepts decisions.`
   if (name === 'pause' && run.paused && !run.cancelRequested)
     return `${capitalized(reason)}. Send "resume" to continue.`
+  if (name === 'rollback' && run.phase === 'running' && !run.waiting)
+    return `${capitalized(reason)}. You can roll back once a step fails or times out. Cancelling undoes nothing.`
   if (name === 'pause' || name === 'resume' || !run.waiting) return `${capitalized(reason)}.`
   return `"${name}" is not available: ${reason}. Available decisions: ${run.waiting.offers.join(', ')}.`
 }

@@ -1,5 +1,5 @@
 import { bytesText, percent } from '../../../dsl/util/duration.ts'
-import { list, message } from './finding.ts'
+import { list, message, sentences } from './finding.ts'
 
 type Texts = readonly string[]
 type Use = { readonly member: string; readonly bytes: number; readonly quotaBytes: number }
@@ -9,11 +9,29 @@ const share = ({ bytes, quotaBytes }: Use): string =>
   `${percent(bytes, quotaBytes)} of its ${bytesText(quotaBytes)} quota`
 
 /** The findings that explain space-related alerts. */
+type Full = {
+  readonly cluster: string
+  readonly alarms: Texts
+  readonly compacted: boolean
+  /** The members that are full only because their quota is less than `quotaBytes`. */
+  readonly smaller?: Texts
+  readonly quotaBytes?: number
+}
+
+const manually =
+  'Do that manually, because etcd-reconfigure does not run during an alarm. If the failure tolerance is 0, each restart also interrupts reads.'
+
 export const ofSpace = {
   'database-full': message(
     'A NOSPACE alarm is active, and the cluster is rejecting writes.',
-    ({ cluster, alarms, compacted }: { cluster: string; alarms: Texts; compacted: boolean }) =>
-      `${cluster} is rejecting writes because its database reached its quota (${list(alarms)}).${compacted ? ' It has no old revisions left to compact. Delete keys, which etcd still allows, or raise quota-backend-bytes in each configuration file and restart the members one at a time. Do that manually, because etcd-reconfigure does not run during an alarm. If the failure tolerance is 0, each restart also interrupts reads.' : ''}`,
+    ({ cluster, alarms, compacted, smaller, quotaBytes }: Full) =>
+      sentences(
+        `${cluster} is rejecting writes because its database reached its quota (${list(alarms)}).`,
+        compacted &&
+          `It has no old revisions left to compact. Delete keys, which etcd still allows, or raise quota-backend-bytes in each configuration file and restart the members one at a time. ${manually}`,
+        smaller !== undefined &&
+          `The data fits the quota of the other members. Set quota-backend-bytes to ${quotaBytes} for ${list(smaller)} too, and restart one member at a time. ${manually}`,
+      ),
   ),
   'database-near-quota': message(
     'A database file uses more than 80% of its quota.',

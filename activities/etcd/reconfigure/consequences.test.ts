@@ -29,6 +29,7 @@ test.each<[Settings, Settings, string | undefined, number?]>([
   [{ 'auto-compaction-retention': '0h' }, { 'auto-compaction-retention': '8h' }, 'compaction-off'],
   [{ 'auto-compaction-retention': '' }, { 'auto-compaction-retention': '1000' }, 'compaction-off'],
   [{ 'auto-compaction-retention': '0' }, {}, undefined],
+  [{ 'auto-compaction-retention': '1' }, {}, 'compaction-on'],
   [{ 'client-cert-auth': 'false' }, auth, 'client-authentication-off'],
   [{ 'trusted-ca-file': '' }, { 'trusted-ca-file': '/ca' }, 'client-authentication-off'],
   [{ 'peer-client-cert-auth': '' }, { 'peer-client-cert-auth': 'true' }, 'peer-authentication-off'],

@@ -138,6 +138,11 @@ const compacts = (settings: SettingValues): boolean =>
   /[1-9]/.test(settings.get('auto-compaction-retention') ?? '')
 
 function compactionWarnings({ before, after }: Transition): FoundConsequence[] {
+  if (!compacts(before) && compacts(after)) {
+    const deleted = 'old revisions will be deleted.'
+    const why = `${deleted} Automatic compaction is off now, and a rollback cannot bring them back.`
+    return consequence('warning', 'compaction-on', why, deleted)
+  }
   const brief = 'automatic compaction will be off.'
   const text = `${brief} Unless a client compacts, as kube-apiserver does, the database will grow until it reaches its quota.`
   return consequence('warning', 'compaction-off', compacts(before) && !compacts(after) && text, brief)

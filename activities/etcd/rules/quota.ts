@@ -32,6 +32,18 @@ function judgeUse({ cluster, etcd, databases, isCompacted }: Observation): reado
   const keep = staysTight ? { keep: '0' } : {}
   const alarms = etcd.alarms.filter((_, at) => etcd.raised[at]?.kind === 'NOSPACE')
   if (alarms.length > 0) {
+    // Old revisions need not be given up if the data fits the quota that other members have.
+    const quotaBytes = Math.max(...databases.map((one) => one.quotaBytes))
+    if (inUse.length > 0 && databases.every(({ inUseBytes }) => inUseBytes < share * quotaBytes)) {
+      const evidence = {
+        cluster,
+        alarms,
+        compacted: false,
+        smaller: inUse.map(({ member }) => member),
+        quotaBytes,
+      }
+      return [found('database-full', evidence, afterRepair(run('etcd-maintenance')))]
+    }
     const compacted =
       isCompacted && inUse.some(({ inUseBytes, quotaBytes }) => inUseBytes > defaultDisarmShare * quotaBytes)
     const remedy = run('etcd-maintenance', keep)
