@@ -8,6 +8,8 @@ export interface Recovery {
   readonly wrong: readonly { readonly members: readonly string[]; readonly state: string }[]
   /** Set if the run itself stopped the cluster. `stopped` gives the time range. */
   readonly planned?: true
+  /** Set if the run stopped the cluster because it was serving the wrong data. */
+  readonly wrongData?: true
   /** The target time or revision of a planned restore. */
   readonly requested?: string | undefined
   /** True if the unreachable hosts may have had quorum among themselves. */
@@ -90,7 +92,8 @@ export const recoveryLines = (recovery: Recovery): readonly string[] =>
 export const recoveryInShort = (recovery: Recovery): string =>
   `write outage: ${outageText(recovery)}; lost: ${lossText(recovery.source)}`
 
-function wrongWording({ wrong, unproven, planned, requested }: Recovery): Wording {
+function wrongWording({ wrong, unproven, planned, requested, wrongData }: Recovery): Wording {
+  if (wrongData) return ['The cluster was serving the wrong data.']
   if (planned)
     return ['None: this was a planned restore', ...(requested ? [' to ', { quoted: requested }] : []), '.']
   const states = wrong.map(({ members, state }) => `${members.join(', ')}: ${state}`).join('; ')
@@ -98,8 +101,10 @@ function wrongWording({ wrong, unproven, planned, requested }: Recovery): Wordin
   return [quorum, { quoted: states }]
 }
 
+export const isPlanned = ({ planned, wrongData }: Recovery): boolean => planned === true && !wrongData
+
 export const causeText = (recovery: Recovery): string =>
-  recovery.planned
+  isPlanned(recovery)
     ? `planned restore${recovery.requested ? ` to ${recovery.requested}` : ''}`
     : wordingText(wrongWording(recovery))
 
@@ -125,7 +130,8 @@ export const ledUntil = (lostMs: number): number => lostMs - 10_000
 export function lostWindow(recovery: Recovery): { fromMs: number | undefined; untilMs: number } | undefined {
   const { source, stopped } = recovery
   if (source === undefined || source.undone || (source.lost === 0 && source.whyMore === '')) return undefined
-  return { fromMs: source.wholeUntilMs ?? source.takenMs ?? source.ledUntilMs, untilMs: stopped.latestMs }
+  const fromMs = source.wholeUntilMs ?? source.takenMs ?? source.ledUntilMs
+  return { fromMs: recovery.wrongData ? undefined : fromMs, untilMs: stopped.latestMs }
 }
 
 function windowText(recovery: Recovery): string {
@@ -139,7 +145,7 @@ function windowText(recovery: Recovery): string {
 
 /** Returns the opening line of a report. */
 export const recoveryHeadline = (recovery: Recovery): string =>
-  `${recovery.planned ? 'Planned restore' : 'Recovery from quorum loss'}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery.source)}${windowText(recovery)}.`
+  `${isPlanned(recovery) ? 'Planned restore' : `Recovery from ${recovery.wrongData ? 'wrong data' : 'quorum loss'}`}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery.source)}${windowText(recovery)}.`
 
 export function outageText(recovery: Recovery): string {
   const [{ meanwhile }, { leastMs, mostMs }] = [recovery, outageBounds(recovery)]
@@ -211,7 +217,11 @@ export function lossWording(recovery: Recovery): Wording {
   const { source } = recovery
   if (source === undefined || source.undone) return [`${lossText(source)}.`]
   const { revision, lost, whyMore, objects } = source
-  const after = revision === undefined || (lost === 0 && whyMore === '') ? '' : `, after revision ${revision}`
+  // The revisions of the replaced data belong to another history.
+  const after =
+    revision === undefined || recovery.wrongData || (lost === 0 && whyMore === '')
+      ? ''
+      : `, after revision ${revision}`
   const why = whyMore === '' ? [] : [' ', { quoted: whyMore }]
   return [
     `${lossText(source)}${after}${windowText(recovery)}.`,

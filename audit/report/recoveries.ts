@@ -1,6 +1,6 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { isoTime } from '../../dsl/util/text.ts'
-import { causeText, lossText, lostWindow, outageBounds, outageText } from '../../views/recovery.ts'
+import { causeText, isPlanned, lossText, lostWindow, outageBounds, outageText } from '../../views/recovery.ts'
 import type { RunQuery, RunRow, Store } from '../record/store.ts'
 import { readReport, summaryOnly } from './build.ts'
 import { mayRecover } from './listed.ts'
@@ -50,7 +50,7 @@ async function readRow(store: Store, row: RunRow) {
     workflow,
     began: isoTime(beganMs),
     cluster: began?.cluster ?? '',
-    planned: recovery ? recovery.planned === true : null,
+    planned: recovery ? isPlanned(recovery) : null,
     cause: recovery ? causeText(recovery) : unknownIfIncomplete,
     requester: identityText(requester ?? began ?? { by: '' }),
     approvers: approversOf(decisions),

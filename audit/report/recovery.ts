@@ -26,6 +26,7 @@ export class RecoveryCollector {
   #serving: Fields | undefined
   /** When the run started stopping all members. */
   #stopMs: number | undefined
+  #isWrongData = false
   /** The latest time at which writes were known to be impossible. It stops advancing once etcd is started. */
   #downMs = 0
   #started = false
@@ -62,10 +63,12 @@ export class RecoveryCollector {
   recovery(now: string, availability: Availability | undefined): Recovery | undefined {
     if (this.#first === undefined) return undefined
     const { survey, atMs } = this.#first
+    const source = this.#isWrongData && this.#source ? { ...this.#source, ...replacedLoss } : this.#source
     const probedMs = availability?.writes.firstMs ?? 0
     const latestMs = Math.min(this.#writableMs, probedMs > this.#downMs ? probedMs : Infinity)
     return {
       ...(this.#stopMs !== undefined && { planned: true }),
+      ...(this.#isWrongData && { wrongData: true }),
       wrong: statesOf(survey),
       unproven: (survey.verdict ?? (survey.hosts.every((host) => host.reachable) ? 'yes' : '')) !== 'yes',
       requested: this.#stopMs === undefined ? undefined : this.#requested,
@@ -79,7 +82,7 @@ export class RecoveryCollector {
             ? 'noWrite'
             : 'notWatched',
       apiReadyMs: this.#apiReadyMs,
-      source: this.#placed > 0 ? this.#source : undefined,
+      source: this.#placed > 0 ? source : undefined,
       now,
     }
   }
@@ -105,6 +108,7 @@ export class RecoveryCollector {
   }
 
   #begun(action: string, undo: boolean, atMs: number, input: Fields): void {
+    this.#isWrongData ||= action === 'service.stopServing'
     if (stopsCluster(action) && this.#first === undefined) this.#stopMs ??= atMs
     if (this.#first === undefined) return
     if (!this.#started && this.#writableMs === Infinity && action.startsWith('service.start')) {
@@ -196,6 +200,11 @@ export class RecoveryCollector {
       ...snapshotLoss(this.#latest, reached, backup),
     }
   }
+}
+
+const replacedLoss = {
+  lost: 0,
+  whyMore: 'Writes that only the replaced data had are in the backup that was taken before it stopped.',
 }
 
 const writtenUntilStop = 'Clients may have written data between the last backup and the shutdown.'

@@ -56,7 +56,7 @@ describe('the report on a restore', () => {
       lag: 0,
     },
   ]
-  const restore = (story: Story) => {
+  const restore = (story: Story, stop = 'service.stopTogether') => {
     const tell = (name: string, output: Json) =>
       action(story, { step: name, action: name }, 'read', () => output)
     const hosts = [{ host: 'h1', member: 'etcd-1', reachable: true, answers: true }]
@@ -64,7 +64,7 @@ describe('the report on a restore', () => {
     tell('backup.point', { host: 'h9', path: '/b', revision: 100 })
     tell('changes.apply', { path: '?' })
     tell('etcd.backup', { revision: 170 })
-    tell('service.stopTogether', {})
+    tell(stop, {})
     tell('etcd.restore', {})
     tell('etcd.inspect', { members })
     tell('etcd.inspect', { members: members.map((one) => ({ ...one, healthy: false, serves: 'unknown' })) })
@@ -73,6 +73,13 @@ describe('the report on a restore', () => {
 
   test('tells a planned stop from a lost quorum, and counts the loss up to the last backup', () => {
     expect(recovery).toMatchObject({ planned: true, source: { revision: 100, lost: 70 } })
+  })
+
+  test('is not called planned, and counts no revisions, if it replaces the wrong data', () => {
+    const over = reportOf((story) => restore(story, 'service.stopServing'), 'done').recovery
+    expect(over && recoveryLines(over).join()).toMatch(
+      /serving the wrong data.*Lost: an unknown number of writes, made before/,
+    )
   })
 
   test('says that revoked leases are back', () => {
