@@ -10,6 +10,8 @@ export class PlanChanges {
   readonly #lines: PlanLines
   /** The summary of the most recent step whose effect on the members cannot be predicted. */
   #unpredicted: string | undefined
+  /** True once a step has stopped all members. The model may not show that: split members are not up in it either. */
+  #hasStoppedAll = false
 
   constructor(lines: PlanLines) {
     this.#lines = lines
@@ -33,13 +35,19 @@ export class PlanChanges {
         `Whether the guard will allow “${call.summary}”, because “${this.#unpredicted}” runs first. Currently: ${preview.guard.why}`,
       )
     else if (refusal !== undefined) {
-      const isGuarded = preview.guard?.passes === false && here.happens === 'yes' && notes.membersAsNow
+      const isGuarded =
+        preview.guard?.passes === false &&
+        here.happens === 'yes' &&
+        notes.membersAsNow &&
+        !this.#hasStoppedAll
       if ((isGuarded || this.#lines.isCertain(here)) && input.doubt === undefined) {
         const previewed = { ...details, with: input.value, preview: shown(preview) }
         return this.#lines.addFailing(step, here, refusal, previewed, true)
       }
       notes.dependsOnEarlier(call.summary)
     }
+    this.#hasStoppedAll ||=
+      effect === 'disrupt' && !preview.guard && preview.model?.members.every(({ up }) => !up) === true
     const { there } = preview
     if (isNotConfigured(there)) {
       this.#lines.setOutput(step, here, there ?? null, undefined)

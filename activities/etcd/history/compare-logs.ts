@@ -92,3 +92,14 @@ function keyOf(entry: WalEntry): Buffer | undefined {
   const plain = fieldIn(entry.data, request.put, request.deleteRange)
   return fieldIn(plain ?? fieldIn(last, operation.put, operation.deleteRange), keyField)
 }
+
+/** Field numbers of `ConfChange`, and its type `ConfChangeRemoveNode`. Source: etcd's raft, raftpb/raft.proto. */
+const change = { type: 2, nodeId: 3 }
+const removal = 1n
+
+/** True if a log has the committed removal of a member. A start with force-new-cluster removes all others. */
+export const removesMember = ({ entries, end }: WalSegment, memberId: string): boolean =>
+  entries.some(({ changesMembers, index, data }) => {
+    const fields = changesMembers && index <= end.commit ? fieldsOf(data) : undefined
+    return fields?.get(change.type) === removal && fields.get(change.nodeId) === BigInt(`0x0${memberId}`)
+  })

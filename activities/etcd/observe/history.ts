@@ -1,7 +1,7 @@
 import { messageOf } from '../../../dsl/util/text.ts'
 import { attempt } from '../../common/failure.ts'
 import type { Backups } from '../backup/store.ts'
-import { compareLogs, latestKeys } from '../history/compare-logs.ts'
+import { compareLogs, latestKeys, removesMember } from '../history/compare-logs.ts'
 import { type ClusterHistory, copyOf, noHistory, type PlacedCopy } from '../history/copy.ts'
 import { expectedBackups, lineageIn } from '../history/expected.ts'
 import { lostObservation, readLastObservation } from '../history/last-observation.ts'
@@ -35,8 +35,18 @@ export async function withHistory(
     return seen.quorum.lost === 'no' ? noHistory : withoutQuorum(scope, seen, found)
   })
   if ('why' in read) unknown.push(`Could not check whether the cluster has lost writes: ${read.why}`)
-  return { ...seen, unknown, history: 'value' in read ? read.value : noHistory }
+  const hosts = seen.quorum.lost === 'no' ? seen.hosts : withRemovals(seen.hosts)
+  return { ...seen, hosts, unknown, history: 'value' in read ? read.value : noHistory }
 }
+
+/** Marks the members that another one has removed, because they would exit as soon as they reach it. */
+const withRemovals = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
+  hosts.map((one) => {
+    const peers = hosts.filter(({ member, clusterId }) => member !== '' && clusterId === one.clusterId)
+    return peers.some(({ segment }) => segment && removesMember(segment, one.memberId))
+      ? { ...one, removed: true }
+      : one
+  })
 
 function dataOn({ host, path, wal, status, database, memberId, clusterId }: ObservedHost): HostData {
   const ids = { memberId: status?.memberId ?? memberId, clusterId: status?.clusterId ?? clusterId }

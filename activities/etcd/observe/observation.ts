@@ -167,6 +167,8 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   readonly unconfigured?: boolean
   /** True if its systemd unit is masked. */
   readonly masked?: boolean
+  /** Set if a stopped member's log has the removal of this one. Only determined without quorum. */
+  readonly removed?: true
   /** True if `obstacles` is complete. */
   readonly examined: boolean
   /** Set if etcd listens on an address that the host no longer has. */

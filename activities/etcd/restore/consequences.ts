@@ -47,12 +47,21 @@ function ofOtherHistories({ choice: { survey, way, host, path } }: RecoveryQuest
     way === 'snapshot' ? one.path === path : way === 'survivor' && one.path === '' && one.host === host
   const others = survey.conflicts.filter((one) => !isUsed(one))
   const places = others.map((one) => (one.path === '' ? one.host : 'a backup'))
-  return consequence(
-    'loss',
-    'other-history',
-    others.length > 0 && `any writes that exist only in ${others.map(({ text }) => text).join(', or in ')}.`,
-    `writes that exist only on ${listed(places, 3)}.`,
-  )
+  const used = survey.conflicts.find(isUsed)
+  return [
+    ...consequence(
+      'note',
+      'kept-history',
+      used !== undefined && `The cluster will have all writes in ${used.text}.`,
+    ),
+    ...consequence(
+      'loss',
+      'other-history',
+      others.length > 0 &&
+        `any writes that exist only in ${others.map(({ text }) => text).join(', or in ')}.`,
+      `any writes that exist only on ${listed(places, 3)}.`,
+    ),
+  ]
 }
 
 function ofStart({ choice: { startable, survey } }: RecoveryQuestion): FoundConsequence[] {

@@ -2,7 +2,12 @@ import { expect, test } from '@jest/globals'
 import { needlessRestore, placementSentences, survivorLoss } from './sentences.ts'
 
 test.each([
-  [['a', 'b', 'c'], [], 'a on ha, b on hb, c on hc', 'a on ha, b on hb, c on hc. The margin is 1.'],
+  [
+    ['a', 'b', 'c'],
+    [],
+    'a on ha, b on hb, c on hc',
+    'a on ha, b on hb, c on hc. The margin is 1: that many members can fail.',
+  ],
   [['a'], [], 'a on ha', 'a on ha. The margin is 0: the cluster loses quorum again if any member fails.'],
   [
     ['a', 'b'],

@@ -11,7 +11,8 @@ interface Seat {
 export function placementSentences(seats: readonly Seat[], left: readonly string[]) {
   const members = seats.map(({ member, host }) => `${member} on ${host}`).join(', ')
   const margin = Math.max(0, seats.length - quorumOf(seats.length))
-  const meaning = margin === 0 ? ': the cluster loses quorum again if any member fails' : ''
+  const meaning =
+    margin === 0 ? ': the cluster loses quorum again if any member fails' : ': that many members can fail'
   const outlook = `${members}. The margin is ${margin}${meaning}.`
   if (left.length === 0) return { placement: members, outlook }
   return {

@@ -125,6 +125,18 @@ test.each<[string, Sample, string, string]>([
     'quorum-history-differs',
     'run etcd-recover',
   ],
+  [
+    'a host that is off may have more',
+    oneDown(silent, withCopy({ kind: 'backup' })),
+    'writes-lost',
+    'run etcd-force-stop',
+  ],
+  [
+    'a forced new cluster has removed two',
+    twoDown({ ...stopped, removed: true }),
+    'quorum-data-lost',
+    'run etcd-recover',
+  ],
   // Quorum.
   [
     'two hosts are lost',
@@ -532,6 +544,12 @@ test.each<[string, Sample, string, string]>([
   ['a disk is slow', { database: { 'etcd-2': { metrics: fsyncs(1000, 980) } } }, 'disk-slow', 'upkeep'],
   // Space and versions.
   ['the database is full', full, 'database-full', 'run etcd-maintenance'],
+  [
+    'only on a member with a smaller quota',
+    { ...full, database: { 'etcd-1': { quotaBytes: 8 * MiB } } },
+    'database-full',
+    'person etcd-maintenance',
+  ],
   ['of old revisions, perhaps', filled, 'database-full', 'run etcd-maintenance keep=0'],
   ['66 % is in use, by few revisions', inUse(0.66, 22), 'database-full', 'run etcd-maintenance keep=0'],
   ['66 %, by many revisions', inUse(0.66, 50_000), 'database-full', 'run etcd-maintenance'],

@@ -19,7 +19,8 @@ export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine'])
   const others = seen.etcd.split ? [judgeSplit(seen)] : rules(seen)
   const loss = seen.quorum.lost === 'no' ? judgeHistory(seen) : undefined
   // The other remedies assume that the served data is right, and could discard the copy that is.
-  const applying = loss ? [loss, ...others.map((one) => ({ ...one, remedies: [] }))] : others
+  const beside = others.filter(({ code }) => code !== 'member-host-unreachable')
+  const applying = loss ? [loss, ...beside.map((one) => ({ ...one, remedies: [] }))] : others
   const all = applying.map((one) => explain(one, findingContextOf(seen, sshLine)))
   const urgent = all.filter(({ severity }) => severity === 'urgent')
   // Runbooks refuse a cluster that has problems, so a problem that no rule explains must still be reported.

@@ -23,11 +23,14 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   if (!history || lost.length === 0) return undefined
   const copies = lost.filter(({ kind }) => kind !== 'observation')
   const unmounted = hosts.filter(isUnmounted).map(({ host }) => host)
+  const unseen = hosts
+    .filter(({ member, reachable }) => member !== '' && !reachable && !seen.etcd.byName[member]?.healthy)
+    .map(({ host }) => host)
   const restorable = copies.length > 0
   const overtaken = restorable && unmounted.length === 0 && copies.every((one) => one.overtaken)
   const served = copyText({ ...history.served, at: '' })
-  const evidence = { cluster, served, newer: newerTexts(lost), unmounted, restorable, overtaken }
-  if (unmounted.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
+  const evidence = { cluster, served, newer: newerTexts(lost), unmounted, unseen, restorable, overtaken }
+  if (unmounted.length + unseen.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
   if (!restorable) return found('writes-lost', evidence, { ...run('etcd-accept-loss'), discards: 'writes' })
   return found('writes-lost', evidence, overtaken ? afterRepair(restoreOver(seen)) : restoreOver(seen))
 }

@@ -52,6 +52,6 @@ function whyUnread(seen: ObservedHost): string {
   if (!reachable) return `${host} is unreachable: ${why}`
   if (data === 'there' && status) return `etcd is running on ${host}.`
   if (data === 'there' && open === 'yes')
-    return `etcd is using ${path} on ${host}. Stop etcd so that the data can be read.`
+    return `etcd is using ${path} on ${host}. Its database can only be read once etcd has stopped.`
   return dataError || damage
 }

@@ -28,9 +28,14 @@ export function conflictsOf(seen: Observation): RecoverySurvey['conflicts'] {
     (one) => one.kind === 'member' && (hasOwnWrites(one) || one.place === 'unknown'),
   )
   const own = historyToRecover(seen) && served.host !== '' ? [{ ...served, at: '' }] : []
+  const followers = seen.etcd.split
+    ? []
+    : seen.etcd.members.filter(({ healthy, host }) => healthy && host !== served.host)
+  const also =
+    followers.length === 0 ? '' : ` and its copy on ${followers.map(({ host }) => host).join(', ')}`
   return [...own, ...members, ...(backup ? [backup] : [])].map((copy) => ({
     host: copy.host,
     path: copy.kind === 'backup' ? copy.path : '',
-    text: copyText(copy),
+    text: copyText(copy) + (copy === own[0] ? also : ''),
   }))
 }

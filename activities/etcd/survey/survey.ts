@@ -109,7 +109,10 @@ export const survey = defineAction({
     const found = diagnose(seen, (host, script) => sshLine(context.inventory, host, script))
     const tryPlan = plan ? context.tryPlan : undefined
     const findings = tryPlan
-      ? await checkRemedies(found, ({ runbook, inputs }) => tryPlan(runbook, { cluster: name, ...inputs }))
+      ? await checkRemedies(found, ({ runbook, inputs }) => {
+          context.progress({ text: `found ${found[0]?.code}; checking the plan of ${runbook}` })
+          return tryPlan(runbook, { cluster: name, ...inputs })
+        })
       : found
     const closed = seen.running.flatMap((each) => each.closed || [])
     return {
