@@ -32,7 +32,7 @@ test.each([
   ['etcd.inspect', {}, 0, 0],
   ['service.status', { host: 'h1' }, 4, 0],
   // The backup also queries each member's host for its timelines, and writes the first timeline to it.
-  ['etcd.backup', {}, 8, 9],
+  ['etcd.backup', {}, 10, 9],
   ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 20, 4],
   ['service.restart', { host: 'h1' }, 9, 1],
   ['service.stop', { host: 'h1' }, 17, 1],
@@ -91,7 +91,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
     try {
       const inputs = { version: await offerVersion(older, '3.6'), soak: '0s', ask: false }
       expect(await counts('etcd-rolling-upgrade', inputs, older)).toEqual([
-        [30, 78, 234, 45],
+        [30, 79, 238, 45],
         [9, 48, 102, 9, 63],
       ])
     } finally {
@@ -109,22 +109,22 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   test('move', async () => {
     await demote('etcd-3')
     expect(await counts('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })).toEqual([
-      [23, 74, 169, 24],
-      [10, 37, 86, 8, 52],
+      [23, 75, 174, 24],
+      [10, 37, 88, 8, 52],
     ])
   })
 
   test('replacement', async () => {
     await demote('etcd-2')
     expect(await counts('etcd-replace-member', { member: 'etcd-2', to: 'h5', stable: '0s' })).toEqual([
-      [35, 64, 153, 15],
+      [35, 65, 159, 15],
       [1, 1, 4, 0, 0],
     ])
   })
 
   test.each([
-    ['survivor', [45, 99, 535, 42], [13, 25, 150, 17, 90]],
-    ['snapshot', [41, 82, 435, 39], [19, 33, 182, 20, 113]],
+    ['survivor', [45, 101, 540, 42], [13, 25, 150, 17, 90]],
+    ['snapshot', [41, 84, 440, 39], [19, 33, 182, 20, 113]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)
