@@ -664,7 +664,8 @@ test('a voting member that never started is named when quorum is lost', () => {
 
 test('a masked unit is named', () => {
   const [first] = findingsOf(oneDown({ ...stopped, fenced: true, masked: true }))
-  expect(first?.message).toContain('unmask')
+  expect(first?.message).toContain('unit is masked')
+  expect(first?.remedy.command).toContain('liftFence=true')
 })
 
 test('after a loss, no other finding offers a command', () => {
