@@ -22,6 +22,7 @@ steps:
     with:
       hash: ${{ inputs.hash }}
       plan: true
+      inventory: true
   - if: inputs.backups
     uses: backup.timelines
 

@@ -48,11 +48,11 @@ steps:
       - that: steps.before.raised.all(alarm, alarm.kind == "NOSPACE")
         else: >-
           An alarm reports corrupt data: ${{ steps.before.alarms.join(', ') }}. Replace that member first
-          (etcd-replace-member).
+          (etcd-replace-member). etcd-inspect gives the command.
       - that: steps.before.agree || !steps.before.comparable
         else: >-
           The members of ${{ inputs.cluster }} have different data: ${{ steps.before.problems.join(' ') }} Replace the
-          member that differs first (etcd-replace-member).
+          member that differs first (etcd-replace-member). etcd-inspect gives the command.
       - that: steps.before.healthy && steps.before.problems.size() == 0 && steps.before.learners == 0
         else: >-
           Fix the problems of ${{ inputs.cluster }} first (etcd-inspect shows how):

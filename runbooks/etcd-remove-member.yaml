@@ -48,7 +48,7 @@ checks:
       - that: steps.before.clusterId != "" && steps.before.leader != ""
         else: >-
           The members of ${{ inputs.cluster }} do not agree on a leader: ${{ steps.before.problems.join(' ') }}
-          If quorum is lost, use etcd-recover.
+          If quorum is lost, use `quorate run etcd-recover -c ${{ inputs.cluster }}`.
       - that: vars.left > 0
         else: ${{ inputs.member }} is the only voting member of ${{ inputs.cluster }} and cannot be removed.
       - that: '!vars.votes || vars.alive >= vars.left / 2 + 1'
@@ -60,7 +60,9 @@ checks:
           Fix or remove the other unhealthy members first:
           ${{ (vars.why + vars.astray.map(m, m.name + ' is not on the host listed in the inventory')).join('; ') }}.
       - that: '!vars.old.healthy || vars.others.all(m, !(m.name in vars.full))'
-        else: "An alarm is active: ${{ steps.before.alarms.join(', ') }}. Run etcd-maintenance first."
+        else: >-
+          An alarm is active: ${{ steps.before.alarms.join(', ') }}. Run etcd-maintenance first:
+          `quorate run etcd-maintenance -c ${{ inputs.cluster }}`.
       - that: '!vars.votes || vars.failed || vars.alive - (vars.left / 2 + 1) >= inputs.margin'
         else: >-
           The remaining ${{ vars.left }} voting members would have a failure tolerance of ${{ vars.alive - (vars.left / 2 + 1) }},

@@ -51,7 +51,7 @@ checks:
       - that: steps.survey.unmounted.size() == 0
         else: >-
           The data disk is not mounted on ${{ steps.survey.unmounted.join(', ') }}, and may have the newest data. Stop
-          the cluster with etcd-force-stop, mount the disk and run etcd-inspect.
+          the cluster with `quorate run etcd-force-stop -c ${{ inputs.cluster }}`, mount the disk and run etcd-inspect.
       - that: steps.survey.hosts.all(h, h.reachable || !h.answers)
         else: >-
           etcd is running on ${{ steps.survey.hosts.map(h, !h.reachable && h.answers, h.host).join(', ') }}, but SSH

@@ -47,7 +47,7 @@ checks:
       - that: vars.hosts.all(h, !steps.before.moves.exists(m, m.member == h.member))
         else: >-
           A move of ${{ steps.before.moves.map(m, m.member).join(', ') }} is unfinished, so its data may be stale. Use
-          etcd-finish-move.
+          `quorate run etcd-finish-move -c ${{ inputs.cluster }} -i member=${{ steps.before.moves[0].member }}`.
       - that: vars.hosts.all(h, h.memberId != "" && h.memberId == steps.before.etcd.byName[h.member].id)
         else: >-
           ${{ vars.hosts.map(h, h.memberId == '' || h.memberId != steps.before.etcd.byName[h.member].id, h.host)

@@ -17,7 +17,7 @@ checks:
   - id: before
     uses: etcd.inspect
     with: { tolerate: [NOSPACE] }
-    else: The cluster must be healthy. To stop it anyway, use etcd-force-stop
+    else: The cluster must be healthy. To stop it anyway, use `quorate run etcd-force-stop -c ${{ inputs.cluster }}`
 
 steps:
   - id: consent

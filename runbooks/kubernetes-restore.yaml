@@ -80,8 +80,9 @@ checks:
     assert:
       - that: steps.choice.way != "start"
         else: >-
-          Nothing has to be lost: ${{ steps.survey.because }} Use etcd-recover to start the members again. The API
-          servers will then reconnect automatically. To restore anyway, set the "way" input.
+          Nothing has to be lost: ${{ steps.survey.because }} Use etcd-recover to start the members again:
+          `quorate run etcd-recover -c ${{ inputs.cluster }}`. The API servers will then reconnect automatically.
+          To restore anyway, set the "way" input.
   - id: plan
     uses: recover.plan
     with:

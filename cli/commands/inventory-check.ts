@@ -39,7 +39,7 @@ there are differences, and with code 2 if the file is invalid.`,
     const isEtcd = (name: string) => inventory.clusters[name]?.kind === undefined
     const { checkOwnKind } = await import('../../activities/custom/check-kind.ts')
     const { createEnvironment } = await import('../../activities/environment.ts')
-    const { checkInventory } = await import('../../activities/etcd/check/check.ts')
+    const { checkInventory } = await import('../../activities/etcd/survey/check-inventory.ts')
     const { describeRoutes, findRoutes } = await import('../../activities/etcd/check/routes.ts')
     const { unrecorded } = await import('../../activities/engine/action/record.ts')
     const { withRedaction } = await import('../../activities/common/redact/leaving.ts')

@@ -6,6 +6,7 @@ export type RefusalCode =
   // Actions
   | 'invalid-input'
   | 'approval-missing'
+  | 'own-writes'
   | 'host-key-untrusted'
   | 'http-not-allowed'
   | 'no-backup'

@@ -1,4 +1,5 @@
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { checkInventory } from '../../activities/etcd/survey/check-inventory.ts'
+import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import type { Finding } from '../../activities/etcd/messages/finding.ts'
@@ -69,6 +70,9 @@ test('the one member with the data wins over an empty majority', async () => {
   expect((await at.act('etcd.member.down', { member: 'etcd-1' }))['ownWrites']).toContain(
     '"old/3", "old/2", "old/1"',
   )
+  await expect(at.act('etcd.member.remove', { member: 'etcd-1' })).rejects.toMatchObject({
+    details: [{ code: 'own-writes', needs: { kind: 'data-loss', source: 'h1' } }],
+  })
   expect((await countedRun(at.environment, 'etcd-start-members', {})).end).toMatchObject({ kind: 'failed' })
   expect(await run('etcd-restore-over', { stable: '0s' })).toBe(1)
   expect(await keys()).toEqual(['old/1', 'old/2', 'old/3'])
@@ -120,4 +124,17 @@ campaignTest("a spare gets a quota that is not in the member's file", async () =
   writeFileSync(configOn('h1'), text)
   await at.act('etcd.config.write', { member: 'etcd-1', from: 'h1', host: 'h4' })
   expect(readFileSync(configOn('h4'), 'utf8')).toMatch(/QUOTA_BACKEND_BYTES=.?3000000000/)
+})
+
+campaignTest('inventory check and the inspection report the same faults', async () => {
+  const codes = (all: readonly Finding[]) => all.map(({ code }) => code)
+  const both = async () => [
+    codes(await checkInventory(at.environment, 'demo')),
+    codes((await at.act('etcd.survey', { inventory: true }))['findings']),
+  ]
+  expect(await both()).toEqual([[], []])
+  mkdirSync(join(at.lab.host('h4').layout.dataDir, 'member'), { recursive: true })
+  expect(await both()).toEqual([['inventory-spare-in-use'], ['inventory-spare-in-use']])
+  await startEmpty(['h2', 'h3'])
+  for (const found of await both()) expect(found).toContain('writes-lost')
 })

@@ -256,6 +256,7 @@ describe('a client with write access and no permission', () => {
         { run, program: await open.handle.query('program'), inputs: demo, startedAt: '', ended: {} },
       ],
       ['quorate.cluster', demo],
+      ['quorate.commands', { run, message: '' }],
       ['quorate.marks', { op: 'put', clusters: ['demo'], memo }],
       ['quorate.probe', { run, ...demo, probe: true }],
       ['quorate.watch', { run, ...demo, probe: false }],

@@ -1,10 +1,15 @@
+import { commandsIn, commandText } from '../../dsl/program/named-command.ts'
+import { shortened } from '../../dsl/util/text.ts'
+import { ownRunbooks } from '../runbooks/runbooks.ts'
 import { randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { InputError } from '../../activities/common/failure.ts'
 import type { Action, TryPlan } from '../../activities/engine/action/action.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
 import { previewAction } from '../../activities/engine/execute/preview.ts'
 import type { PlanPorts } from '../../workflows/contract/plan.ts'
-import type { RunIdentity } from '../../workflows/contract/ports.ts'
+import type { CommandsRequest, RunIdentity } from '../../workflows/contract/ports.ts'
 import { initialValues } from '../../workflows/interpreter/initial-values.ts'
 import { makePlan } from '../../workflows/plan/planner.ts'
 import { loadRunbook } from './load.ts'
@@ -57,6 +62,27 @@ export function planningFor(asking: RunIdentity, parts: WorkerParts, signal: Abo
       if (error instanceof InputError) return error.message
       throw error
     })
+}
+
+/**
+ * Says which of the commands in a message would be refused. Only built-in runbooks are planned, because the reads of
+ * other runbooks can run any command.
+ */
+export async function checkCommands(
+  { run, message }: CommandsRequest,
+  parts: WorkerParts,
+  signal: AbortSignal,
+): Promise<string> {
+  const tryPlan = planningFor(run, { ...parts, runbooks: [ownRunbooks()] }, signal)
+  const refusals: string[] = []
+  for (const { runbook, cluster, inputs } of commandsIn(message, run.cluster)) {
+    if (!existsSync(join(ownRunbooks(), `${runbook}.yaml`))) continue
+    const why = await tryPlan(runbook, { ...inputs, cluster })
+    if (why !== undefined) refusals.push(`At present, ${runbook} would be refused: ${shortened(why, 1000)}`)
+  }
+  if (refusals.length === 0) return ''
+  const inspect = commandText({ runbook: 'etcd-inspect', cluster: run.cluster ?? '' })
+  return [...refusals, `For the next step, use ${inspect}.`].join('\n')
 }
 
 /** Throws `InputError` for an unknown action. */

@@ -26,6 +26,7 @@ import type {
 } from '../../workflows/contract/run-api.ts'
 import type {
   ActionRequest,
+  CommandsRequest,
   ElsewhereRequest,
   MonitorRequest,
   NoticeResult,
@@ -45,7 +46,7 @@ import { findLockHolder, whyUnlocked } from '../locks/holder.ts'
 import { readHostLocks, readLockedHosts } from '../locks/host-locks.ts'
 import type { LockLeases } from '../locks/marks.ts'
 import { notifyChannels } from '../notifications/notify.ts'
-import { actionNamed, planningFor } from '../start/try-plan.ts'
+import { actionNamed, checkCommands, planningFor } from '../start/try-plan.ts'
 import { preflight } from '../start/preflight.ts'
 import { recordEvidence } from '../record/put-on-record.ts'
 import type { WorkerParts } from '../parts.ts'
@@ -133,6 +134,10 @@ function gatedActivities(options: ActivityOptions) {
         ),
     ),
     'quorate.preflight': (request: PreflightRequest) => withRedaction(() => checkAhead(request, options)),
+    'quorate.commands': gated(
+      ({ run }: CommandsRequest) => gate.clusters([run.cluster ?? ''], run.key),
+      (request) => withHeartbeat((signal) => checkCommands(request, options, signal)),
+    ),
     'quorate.cluster': gated(
       ({ cluster, carries }: ClusterRequest) => gate.clusters([cluster], carries && (carries.key ?? '')),
       (request) => asInputFailure(() => takeClusterSnapshot(environment, request, cancellation())),

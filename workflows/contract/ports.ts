@@ -52,6 +52,11 @@ export interface Ports {
    * no preconditions.
    */
   preflight?: ((results: RunState['results']) => Promise<readonly UnmetPrecondition[]>) | undefined
+  /**
+   * Plans the commands that a message names. Resolves to sentences about those that would not work, or "". Returns
+   * undefined if there is nothing to check.
+   */
+  checkCommands?(message: string): Promise<string> | undefined
   /** True if the run has to continue as new. This happens at the next boundary at which no step is running. */
   mustContinueAsNew?(): boolean
   /**
@@ -102,6 +107,8 @@ export interface ActionCall {
   readonly ignoresCancel?: true
   readonly overrides?: readonly Override[]
   readonly approvals?: RunApprovals
+  /** Without a policy: the impacts that were approved. A guard may require one. */
+  readonly approved?: readonly Harm[]
 }
 
 /** An approval to override a guard for one call. `reason` was given at the start of the run. */
@@ -412,6 +419,12 @@ export interface MonitorRequest {
   readonly probe: boolean
   /** The measurements from the run's earlier executions. */
   readonly before?: Availability
+}
+
+/** Input of the `quorate.commands` activity. */
+export interface CommandsRequest {
+  readonly run: RunIdentity
+  readonly message: string
 }
 
 /** The heartbeat payload of `quorate.probe` and `quorate.watch`, sent about once a second. */

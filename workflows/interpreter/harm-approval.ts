@@ -1,3 +1,4 @@
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { holds, render } from '../../dsl/expression/expression.ts'
 import { areAccepted, codesOf } from '../../dsl/program/consequence.ts'
 import { consequencesOf } from './consequences.ts'
@@ -81,16 +82,25 @@ export async function getApproval(
 
 /** Attaches the run's approvals to an action call that makes a change. */
 export function withApprovals({ run: { ports, memory, program }, direction, call }: CallAt): ActionCall {
-  if (!ports.policy || program.actions[call.action]?.effect === 'read') return call
+  if (program.actions[call.action]?.effect === 'read') return call
+  if (!ports.policy) return memory.approved.length > 0 ? { ...call, approved: memory.approved } : call
   const from = leastHarm(ports.policy.requirements, direction.undo || direction.ignoresCancel)
   return { ...call, approvals: { from, given: memory.approved } }
 }
 
 /** Requests the approval that the executor reported as missing. `seen` lists the approvals sent to the executor. */
-export async function askForHarm(at: CallAt, harm: Harm, seen: readonly Harm[]): Promise<void> {
+export async function askForHarm(
+  at: CallAt,
+  refusal: StepFailure,
+  harm: Harm,
+  seen: readonly Harm[],
+): Promise<void> {
   const { run, direction } = at
   const { ports, memory, outline } = run
-  const message = `The next step will cause ${harmText(harm)}: ${at.call.summary}. The policy requires approval first.`
+  const message =
+    refusal.code === ('own-writes' satisfies RefusalCode)
+      ? `${refusal.message} The next step gives up the writes that exist only there: ${at.call.summary}.`
+      : `The next step will cause ${harmText(harm)}: ${at.call.summary}. The policy requires approval first.`
   const approval = withRequirements(
     { message, markdown: escaped(message, 2000), harm },
     ports.policy?.requirements,

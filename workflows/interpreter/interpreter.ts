@@ -10,7 +10,7 @@ import { Memory, nothingYet } from './memory.ts'
 import { Outline } from './outline.ts'
 import { rootContext, type StepContext } from './step-context.ts'
 import type { OverrideRequest, Ports, RunPhase, RunState, Waiting } from '../contract/ports.ts'
-import type { Run } from './run.ts'
+import { type Run, withCaveat } from './run.ts'
 import { EndOfRun, type RunEnd } from './run-end.ts'
 import { type InitialValues, Scope } from './scope.ts'
 import { messageOf, shortened } from '../../dsl/util/text.ts'
@@ -46,7 +46,11 @@ export async function interpret(
   }
   const locked = clusterOf(program, root.scope.values())
   const run: Run = { program, ports, memory, outline, locked, override, report }
-  const end = await endOf(run, root)
+  let end = await endOf(run, root)
+  if (end.kind === 'failed' || end.kind === 'rolledBack') {
+    const checking = ports.checkCommands?.(end.failure.message)
+    if (checking) end = withCaveat(end, await checking)
+  }
   if (end.kind !== 'done') outline.end(ports.now())
   const warnings = memory.failedAlways
     .slice(0, 10)

@@ -24,7 +24,7 @@ export async function callWithOverrides(at: CallAt): Promise<Json> {
     } catch (error) {
       if (!(error instanceof StepFailure)) throw error
       if (error.needs && !direction.undo && !direction.ignoresCancel) {
-        await askForHarm(at, error.needs, sent.approvals?.given ?? [])
+        await askForHarm(at, error, error.needs, sent.approvals?.given ?? sent.approved ?? [])
         continue
       }
       if (direction.undo) throw error

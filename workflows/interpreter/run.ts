@@ -1,3 +1,4 @@
+import { escaped } from './escaped.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import type { Memory } from './memory.ts'
 import type { Outline } from './outline.ts'
@@ -90,9 +91,11 @@ export interface CallAt extends StepAt {
 /** Displays a question and waits until one of the offered decisions is made. */
 export async function askForDecision(
   { ports, report }: Run,
-  waiting: Waiting,
+  asked: Waiting,
   phase: RunPhase,
 ): Promise<Decision> {
+  const checking = ports.checkCommands?.((asked.approval ?? asked.failure).message)
+  const waiting = checking ? withCaveat(asked, await checking) : asked
   for (;;) {
     report('waiting', waiting)
     try {
@@ -102,6 +105,18 @@ export async function askForDecision(
       report(phase)
     }
   }
+}
+
+/** Adds the result of `Ports.checkCommands` to a question or a failure. */
+export function withCaveat<Shown extends Pick<Waiting, 'failure' | 'approval'>>(
+  shown: Shown,
+  caveat: string,
+): Shown {
+  const { failure, approval } = shown
+  if (caveat === '') return shown
+  if (!approval) return { ...shown, failure: { ...failure, message: `${failure.message}\n${caveat}` } }
+  const markdown = `${approval.markdown}\n\n${escaped(caveat, caveat.length)}`
+  return { ...shown, approval: { ...approval, message: `${approval.message}\n\n${caveat}`, markdown } }
 }
 
 /** Records that the run is continuing past a failed or skipped step. */

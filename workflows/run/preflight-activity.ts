@@ -1,6 +1,6 @@
 import { ActivityFailure } from '@temporalio/common'
 import { ActivityCancellationType, isCancellation, scheduleActivity } from '@temporalio/workflow'
-import type { UnmetPrecondition } from '../contract/ports.ts'
+import type { CommandsRequest, UnmetPrecondition } from '../contract/ports.ts'
 import type { PreflightRequest } from '../contract/preflight.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 import { stepFailure } from './activity-failure.ts'
@@ -28,5 +28,19 @@ export async function runPreflight(
     if (!(error instanceof ActivityFailure) || isCancellation(error)) throw error
     const why = `Could not determine whether the hosts are ready: ${stepFailure(error, true).message}`
     return [{ step: '', summary, why, optional: false }]
+  }
+}
+
+/** Plans the commands in a message. The message is waiting, so a slow check is abandoned. */
+export async function runCommandCheck(request: CommandsRequest): Promise<string> {
+  try {
+    return await scheduleActivity<string>('quorate.commands', [request], {
+      summary: 'check the suggested command',
+      scheduleToCloseTimeout: '1m',
+      retry: { maximumAttempts: 1 },
+    })
+  } catch (error) {
+    if (!(error instanceof ActivityFailure) || isCancellation(error)) throw error
+    return 'Could not check whether the suggested command would be accepted.'
   }
 }

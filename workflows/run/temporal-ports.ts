@@ -1,3 +1,4 @@
+import { commandsIn } from '../../dsl/program/named-command.ts'
 import { ActivityFailure } from '@temporalio/common'
 import {
   ActivityCancellationType,
@@ -31,7 +32,7 @@ import type {
 import type { LoadedRun } from '../contract/run-api.ts'
 import { pacer } from './pace.ts'
 import { policyPorts } from './policy-ports.ts'
-import { runPreflight } from './preflight-activity.ts'
+import { runCommandCheck, runPreflight } from './preflight-activity.ts'
 import type { RunSession } from './run-session.ts'
 import { Turns } from './turns.ts'
 import { shortened } from '../../dsl/util/text.ts'
@@ -91,6 +92,13 @@ export class TemporalPorts implements Ports {
 
   withdrewAtSkippable(): boolean {
     return !patched('rollbacks-offer-to-skip')
+  }
+
+  checkCommands(message: string): Promise<string> | undefined {
+    const run = this.#session.identity
+    if (commandsIn(message, run.cluster).length === 0 || !patched('named-commands-are-checked'))
+      return undefined
+    return this.#counted(() => runCommandCheck({ run, message }))
   }
 
   call(call: ActionCall): Promise<Json> {

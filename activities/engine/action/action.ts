@@ -209,12 +209,21 @@ export interface PreparedAction {
    * approval.
    */
   readonly harm?: Omit<Harm, 'cluster'>
+  /** Finds writes that exist only in the data that the action gives up. They need approval, with or without a policy. */
+  readonly givesUp?: (context: ActionContext) => Promise<OwnWrites | undefined>
   /** The cluster whose data the action copies. The engine's guard first checks that the data is correct. */
   readonly copiesData?: DataCopy
   /** Predicts the cluster state after the action succeeds. Absent if the action changes nothing in the model. */
   readonly predict?: (model: ClusterModel) => ClusterModel
   /** Set if the action makes at most one change, so a plan that lists one change is complete. */
   readonly oneChange?: true
+}
+
+export interface OwnWrites {
+  /** The host of the data. */
+  readonly source: string
+  /** Names the data and its keys. */
+  readonly why: string
 }
 
 /** A disruption that takes the member on a host out of service. */
@@ -272,6 +281,7 @@ export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> ext
   readonly probe?: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out> | undefined>
   readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal | undefined
   readonly harm?: (input: z.output<In>) => Omit<Harm, 'cluster'>
+  readonly givesUp?: (input: z.output<In>, context: ActionContext) => Promise<OwnWrites | undefined>
   readonly copiesData?: (input: z.output<In>) => DataCopy
   readonly predict?: (input: z.output<In>, model: ClusterModel) => ClusterModel
   readonly oneChange?: true
@@ -314,7 +324,17 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
   definition: Definition<In, Out>,
   raw: unknown,
 ): PreparedAction {
-  const { preconditions = [], run, probe, disrupts, harm, copiesData, predict, oneChange } = definition
+  const {
+    preconditions = [],
+    run,
+    probe,
+    disrupts,
+    harm,
+    givesUp,
+    copiesData,
+    predict,
+    oneChange,
+  } = definition
   const input = validated(definition.name, definition.input, raw)
   const disruption = disrupts?.(input)
   return {
@@ -323,6 +343,7 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     ...(probe && { probe: (context: ActionContext) => probe(input, context) }),
     ...(disruption && { disrupts: disruption }),
     ...(harm && { harm: harm(input) }),
+    ...(givesUp && { givesUp: (context: ActionContext) => givesUp(input, context) }),
     ...(copiesData && { copiesData: copiesData(input) }),
     ...(predict && { predict: (model: ClusterModel) => predict(input, model) }),
     ...(oneChange && { oneChange }),

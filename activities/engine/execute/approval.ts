@@ -1,12 +1,14 @@
 import { covers, type Harm, harmIn, harmText, isAtLeast } from '../../../dsl/program/harm.ts'
 import type { ActionRequest, RunApprovals } from '../../../workflows/contract/ports.ts'
 import { RefusedError } from '../../common/failure.ts'
-import type { Action, PreparedAction } from '../action/action.ts'
+import type { Action, ActionContext, PreparedAction } from '../action/action.ts'
+
+type ReadApprovals = (needed: Harm) => Promise<RunApprovals | undefined>
 
 interface HarmfulCall {
   readonly action: Pick<Action, 'name' | 'effect'>
   readonly prepared: PreparedAction
-  readonly request: Pick<ActionRequest, 'run' | 'approvals'>
+  readonly request: Pick<ActionRequest, 'run' | 'approvals' | 'approved'>
 }
 
 /**
@@ -28,7 +30,7 @@ function harmOf({ action: { effect }, prepared, request }: HarmfulCall): Harm | 
  */
 export async function requireApproval(
   call: HarmfulCall,
-  read: (needed: Harm) => Promise<RunApprovals | undefined> = async () => call.request.approvals,
+  read: ReadApprovals = async () => call.request.approvals,
 ): Promise<void> {
   const needs = harmOf(call)
   const approvals = needs && (await read(needs))
@@ -36,4 +38,18 @@ export async function requireApproval(
   if (approvals.given.some((approved) => covers(approved, needs))) return
   const message = `${call.action.name} requires approval for ${harmText(needs)}. Nothing was changed.`
   throw new RefusedError(message, { code: 'approval-missing', needs })
+}
+
+/** Throws `RefusedError` if the call would give up writes that exist nowhere else, and nobody has approved that. */
+export async function requireLossApproval(
+  { prepared, request }: HarmfulCall,
+  context: ActionContext,
+  read: ReadApprovals = async () => request.approvals,
+): Promise<void> {
+  const writes = await prepared.givesUp?.(context)
+  if (!writes) return
+  const needs: Harm = { cluster: request.run.cluster ?? '', kind: 'data-loss', source: writes.source }
+  const given = (await read(needs))?.given ?? request.approved ?? []
+  if (!given.some((approved) => covers(approved, needs)))
+    throw new RefusedError(writes.why, { code: 'own-writes', needs })
 }

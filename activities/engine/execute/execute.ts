@@ -1,7 +1,7 @@
 import { ApplicationFailure } from '@temporalio/common'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { Harm } from '../../../dsl/program/harm.ts'
-import { requireApproval } from './approval.ts'
+import { requireApproval, requireLossApproval } from './approval.ts'
 import type { ActionRequest, FailureKind, GateCall, RunApprovals } from '../../../workflows/contract/ports.ts'
 import type {
   Action,
@@ -258,6 +258,7 @@ async function runOnce(
   const prepared = withGuardedCluster({ action, prepared: asked, request, inventory })
   await requireLocks({ action, prepared, request, inventory }, attempt, signal)
   await requireApproval({ action, prepared, request }, attempt.approvals)
+  await requireLossApproval({ action, prepared, request }, context, attempt.approvals)
   const release = acquireDisruptionLock(context, prepared.disrupts?.cluster)
   try {
     await requirePreconditions(prepared, context)

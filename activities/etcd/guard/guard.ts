@@ -1,3 +1,4 @@
+import { replaceFirst } from '../messages/remedies.ts'
 import type { ActionContext, Disruption, Pause, Removal, DataCopy } from '../../engine/action/action.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { GuardName } from '../../../dsl/policy/guards.ts'
@@ -8,7 +9,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { type DataSeen, inspectCurrentMembers, inspectWithData } from '../inspect/as-it-is.ts'
 import { listedMembers, quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
-import { whyDataBlocksRemoval, whyNotCopyData } from '../inspect/judge-data.ts'
+import { whyDataBlocksRemoval, whyNotCopyData, wrongMembers } from '../inspect/judge-data.ts'
 import { examineSilent } from '../inspect/silent-member.ts'
 import { memberMeant } from './member-change.ts'
 import {
@@ -60,7 +61,7 @@ async function guardStop(context: ActionContext, stop: Disruption): Promise<read
     if (member === undefined) return { what, refusals: former ? [] : await refusalsOfUnnamed(target, seen) }
     const refusals = await withSecondLook(target, looked, member, (known) => [
       ...refusalsOfStop(known, member, alone),
-      ...refusalsOfData(looked, member),
+      ...refusalsOfData(name, looked, member),
     ])
     return { what, refusals }
   })
@@ -156,7 +157,7 @@ function guardPause(context: ActionContext, { cluster: name, pauses }: Pause): P
     const looked = await inspectWithData(context, name, ['NOSPACE'])
     return {
       what: `${pauses.member} was not defragmented`,
-      refusals: [...refusalsOfPause(looked.seen, pauses), ...refusalsOfData(looked, pauses.member)],
+      refusals: [...refusalsOfPause(looked.seen, pauses), ...refusalsOfData(name, looked, pauses.member)],
     }
   })
 }
@@ -189,19 +190,30 @@ function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Pr
       refusals: await withSecondLook(scope, looked, member ?? '', (known) => [
         ...undecided(known),
         ...refusalsOfRemoval(known, removes),
-        ...refusalsOfData(looked, member),
+        ...refusalsOfData(cluster, looked, member),
       ]),
     }
   })
 }
 
 /** If the members' data differs, only a member with incorrect data can be taken out. Learners are not checked. */
-function refusalsOfData({ seen, held }: DataSeen, member: string | undefined): readonly Refusal[] {
+function refusalsOfData(
+  cluster: string,
+  { seen, held }: DataSeen,
+  member: string | undefined,
+): readonly Refusal[] {
   const target = member === undefined ? undefined : seen.byName[member]
   if (!target || target.isLearner || seen.voters === 1) return []
   const why = whyDataBlocksRemoval(held, seen.quorum, target.name)
-  return why === undefined ? [] : refusal('data', why)
+  return dataRefusal(cluster, why, wrongMembers(held, seen.quorum))
 }
+
+const dataRefusal = (
+  cluster: string,
+  why: string | undefined,
+  wrong: readonly string[],
+): readonly Refusal[] =>
+  why === undefined ? [] : refusal('data', wrong.length > 0 ? `${why} ${replaceFirst(cluster, wrong)}` : why)
 
 /** Checks that incorrect data is not copied to a backup or to a new member. */
 export function guardDataCopy(
@@ -216,7 +228,7 @@ export function guardDataCopy(
     const why = seen.voters === 1 ? undefined : whyNotCopyData(held, seen.quorum, from)
     return {
       what: by === 'backup' ? `no backup of ${cluster} was taken` : `no member was added to ${cluster}`,
-      refusals: why === undefined ? [] : refusal('data', why),
+      refusals: dataRefusal(cluster, why, wrongMembers(held, seen.quorum)),
     }
   })
 }

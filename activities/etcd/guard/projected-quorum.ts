@@ -99,7 +99,7 @@ export function whyNotAdd(
 
 function whyNotBesideDown({ alive, voters }: Standing, version: string): string | undefined {
   const enough = Math.min(voters, quorumOf(voters + 1))
-  const wayOut = 'Bring the other members back online or replace them (etcd-replace-member)'
+  const wayOut = 'Bring the other members back online or replace them (etcd-inspect shows how)'
   const only = `only ${alive} of ${voters} voting members are healthy`
   if (alive < enough)
     return `${only}, and a cluster of ${voters + 1} needs a quorum of ${quorumOf(voters + 1)}. ${wayOut}.`

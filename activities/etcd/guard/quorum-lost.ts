@@ -56,7 +56,7 @@ export async function guardQuorumLost(context: ActionContext, name: string): Pro
   if (recoverable) return []
   throw new RefusedError(
     lost === 'no'
-      ? `${name} has not lost quorum: ${why} Nothing was changed. Use a runbook for a working cluster, such as etcd-replace-member.`
+      ? `${name} has not lost quorum: ${why} Nothing was changed. Run etcd-inspect for the next step.`
       : `Could not determine whether ${name} has lost quorum: ${why} Nothing was changed.`,
     { guard: 'living' },
   )

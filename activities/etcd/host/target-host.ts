@@ -51,11 +51,14 @@ export function whyTooFull(host: string, path: string, { freeBytes }: HostFacts,
 
 type Clock = Pick<TargetHost, 'host' | 'clock'>
 
+/** etcd warns about a clock difference above 1 s. Source: server/etcdserver/api/rafthttp/probing_status.go. */
+export const areClocksApart = (skewMs: number, errorMs: number): boolean => Math.abs(skewMs) - errorMs >= 1000
+
 /** Compares the clocks of two hosts, allowing for the error of both measurements. */
 export function whyClockOff({ host, clock }: Clock, other: Clock): string[] {
   const skewMs = clock.ms - other.clock.ms
   return problemsOf(
-    Math.abs(skewMs) > 1000 + clock.withinMs + other.clock.withinMs &&
+    areClocksApart(skewMs, clock.withinMs + other.clock.withinMs) &&
       `The clock on ${host} is ${Math.abs(skewMs)} ms ${skewMs > 0 ? 'ahead of' : 'behind'} the clock on ${other.host}, but the maximum allowed skew is 1 s. Synchronize the clocks with NTP.`,
   )
 }

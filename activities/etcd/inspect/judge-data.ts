@@ -31,7 +31,7 @@ export function whyDataBlocksRemoval(
   if (most === undefined) return noneByMost(verdict)
   if (byMember[member] !== most) return undefined
   const wrong = wrongMembers(verdict, quorum)
-  return `${wrong.join(', ')} ${wrong.length > 1 ? 'have' : 'has'} data that differs from the majority: ${formatHashes(verdict)}. Replace ${wrong.length > 1 ? 'those members' : 'that member'} first (etcd-replace-member).`
+  return `${wrong.join(', ')} ${wrong.length > 1 ? 'have' : 'has'} data that differs from the majority: ${formatHashes(verdict)}.`
 }
 
 /**
@@ -44,7 +44,7 @@ export function whyNotCopyData(verdict: HashVerdict, quorum: number, from?: stri
   const most = majorityHash(verdict, quorum)
   if (most === undefined) return outcome === 'unknown' ? unseen(why) : noneByMost(verdict)
   if (from === undefined || byMember[from] === most) return undefined
-  return `${from} is the leader, but its data differs from the majority: ${formatHashes(verdict)}. Replace it first (etcd-replace-member).`
+  return `${from} is the leader, but its data differs from the majority: ${formatHashes(verdict)}.`
 }
 
 const unseen = (why: string): string => `could not determine whether all members have the same data: ${why}.`

@@ -1,3 +1,4 @@
+import { finding } from '../messages/finding.ts'
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
@@ -62,6 +63,7 @@ export const destinationCheck = defineAction({
   output: z.strictObject({
     ok: z.boolean().describe('True if there are no problems'),
     problems: z.array(z.string()).describe('The problems, one sentence each'),
+    findings: z.array(finding).describe('The problems of an available host, with their codes'),
     dataBytes: z.int().describe("Size of the member's current data directory"),
     freeBytes: z.int().describe('Free disk space on the host'),
     version: z.string().describe('The etcd version on the host; "" if none is installed'),
@@ -87,10 +89,11 @@ export const destinationCheck = defineAction({
       asked.joining ? [] : findSilentHosts(target, from),
       asked.matching ? readMatchOutlook(context, { ...asked, from }) : undefined,
     ])
-    const problems = judgeDestination({ ...seen, silent, outlook, freeFactor: asked.freeFactor })
+    const findings = judgeDestination({ ...seen, silent, outlook, freeFactor: asked.freeFactor })
     return {
-      ok: problems.length === 0,
-      problems,
+      ok: findings.length === 0,
+      problems: findings.map(({ message }) => message),
+      findings,
       dataBytes: seen.places[0]?.bytes ?? 0,
       freeBytes: seen.facts.freeBytes,
       version: seen.version,
@@ -105,7 +108,7 @@ export const destinationCheck = defineAction({
 function takenAlready({ name, members }: Cluster, host: string) {
   const problem = `${host} already runs ${memberOn({ members }, host)} of ${name}. Choose a host without a member, such as a spare.`
   const unknown = { dataBytes: 0, freeBytes: 0, version: '', system: '', clockSkewMs: 0, leftovers: [] }
-  return { ok: false, problems: [problem], otherVersion: false, ...unknown }
+  return { ok: false, problems: [problem], findings: [], otherVersion: false, ...unknown }
 }
 
 /** Returns the other hosts of the cluster that are unreachable both over SSH and on their client port. */

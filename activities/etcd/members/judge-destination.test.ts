@@ -154,5 +154,5 @@ test.each<[string, Partial<Destination>, string]>([
     'p cannot connect to peer port 2380 on new, although the port is open on that host. Open the port in the firewall.',
   ],
 ])('%s is one problem, reported with what to do', (_what, over, problem) => {
-  expect(judgeDestination({ ...fine, ...over })).toEqual([problem])
+  expect(judgeDestination({ ...fine, ...over })).toMatchObject([{ message: problem, host: fine.host }])
 })

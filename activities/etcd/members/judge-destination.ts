@@ -1,3 +1,5 @@
+import { type FindingCode, manualRemedy } from '../messages/explain.ts'
+import type { Finding } from '../messages/finding.ts'
 import type { Answer } from '../../common/answer.ts'
 import {
   type TargetHost,
@@ -33,41 +35,64 @@ export interface Destination extends TargetHost {
   readonly silent: readonly { readonly host: string; readonly why: string }[]
 }
 
-/** Returns the problems that would prevent a move, each with a suggested fix. */
-export function judgeDestination(seen: Destination): string[] {
+/** Returns what would prevent a move, under the codes that etcd-inspect uses for the same faults. */
+export function judgeDestination(seen: Destination, at = new Date().toISOString()): Finding[] {
+  const all = Object.entries(problemsByCode(seen)).flatMap(([code, problems]) =>
+    problems.map((message) => [message, code] as const),
+  )
+  return [...new Map(all)].map(([message, code]) => ({
+    code,
+    severity: 'urgent',
+    member: '',
+    host: seen.host,
+    message,
+    evidence: [{ fact: 'host', value: seen.host, at }],
+    remedy: manualRemedy,
+    alternatives: [],
+  }))
+}
+
+function problemsByCode(seen: Destination): Partial<Record<FindingCode, readonly string[]>> {
   const { host, layout, facts, dirs, source } = seen
   const data = hasData(dirs, host)
   const owner = dirs.inPlace?.identity ? ` of member ${dirs.inPlace.identity.memberId}` : ''
-  const problems = problemsOf(
-    facts.system !== source.facts.system &&
-      `${host} is ${facts.system}, but ${source.host} is ${source.facts.system}. Data can only be moved between hosts with the same operating system and architecture.`,
-    programProblems(seen),
-    data.is === 'unknown' && data.why,
-    data.is === 'yes' &&
-      `${host} already has a data directory${owner} at ${layout.dataDir}. Move it aside or choose another host.`,
-    seen.places.map(({ path, bytes, facts }) => [
-      facts.parent === 'absent' &&
-        `The parent directory of ${path} does not exist on ${host}. Create it and make etcd's user the owner.`,
-      whyUnwritable(host, path, facts),
-      whyTooFull(host, path, facts, Math.ceil(bytes * seen.freeFactor)),
-    ]),
-    whyPortsTaken(seen),
-    whyClockOff(seen, source),
-    seen.obstacles,
-    seen.unreached.map(
-      (peer) => `${host} cannot connect to the peer port of ${peer}. Open the port in the firewall.`,
+  return {
+    'inventory-host-differs': problemsOf(
+      facts.system !== source.facts.system &&
+        `${host} is ${facts.system}, but ${source.host} is ${source.facts.system}. Data can only be moved between hosts with the same operating system and architecture.`,
+      programProblems(seen),
+      data.is === 'unknown' && data.why,
+      seen.places.map(({ path, facts }) => [
+        facts.parent === 'absent' &&
+          `The parent directory of ${path} does not exist on ${host}. Create it and make etcd's user the owner.`,
+        whyUnwritable(host, path, facts),
+      ]),
     ),
-    seen.blocked.map(
-      (peer) =>
-        `${peer} cannot connect to peer port ${layout.peerPort} on ${host}, although the port is open on that host. Open the port in the firewall.`,
+    'inventory-spare-in-use': problemsOf(
+      data.is === 'yes' &&
+        `${host} already has a data directory${owner} at ${layout.dataDir}. Move it aside or choose another host.`,
+      whyPortsTaken(seen),
+    ),
+    'disk-low': seen.places.flatMap(({ path, bytes, facts }) =>
+      whyTooFull(host, path, facts, Math.ceil(bytes * seen.freeFactor)),
+    ),
+    'clocks-differ': whyClockOff(seen, source),
+    'next-start-fails': seen.obstacles,
+    'peer-port-closed': problemsOf(
+      seen.unreached.map(
+        (peer) => `${host} cannot connect to the peer port of ${peer}. Open the port in the firewall.`,
+      ),
+      seen.blocked.map(
+        (peer) =>
+          `${peer} cannot connect to peer port ${layout.peerPort} on ${host}, although the port is open on that host. Open the port in the firewall.`,
+      ),
     ),
     // Report unreachable hosts now, or the start on the new host would be refused after the member had been stopped.
-    seen.silent.map(
+    'host-unreachable': seen.silent.map(
       ({ host: other, why }) =>
         `${other} is unreachable (${why}) and may have a copy of the member's data, so etcd would not be started on ${host}. Bring ${other} back online. If you are certain that it will never start again, remove it from the inventory.`,
     ),
-  )
-  return [...new Set(problems)]
+  }
 }
 
 function programProblems({ host, layout, facts, version, source, outlook }: Destination): readonly string[] {

@@ -1,5 +1,6 @@
+import { memberMeant } from '../guard/member-change.ts'
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { type ActionContext, defineAction, type OwnWrites } from '../../engine/action/action.ts'
 import { findHostsThatReach, whyNoAnswer } from '../inspect/reached-by.ts'
 import type { Answer } from '../../common/answer.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
@@ -16,7 +17,7 @@ import { findLostBackups } from '../history/lost-backups.ts'
 import { isGivenUp, placeMember, withLogEvidence } from '../history/member-data.ts'
 import { hasOwnWrites } from '../history/place.ts'
 import { servingHost } from '../history/served.ts'
-import { inspectWithData } from '../inspect/as-it-is.ts'
+import { inspectCurrentMembers, inspectWithData } from '../inspect/as-it-is.ts'
 import { sentences } from '../messages/finding.ts'
 
 export const memberDown = defineAction({
@@ -88,6 +89,19 @@ export const memberDown = defineAction({
     }
   },
 })
+
+/** Finds the writes that would be lost with a member. A healthy member costs no command on a host. */
+export async function findOwnWrites(
+  { cluster, member, id }: Readonly<Record<'cluster' | 'member' | 'id', string>>,
+  context: ActionContext,
+): Promise<OwnWrites | undefined> {
+  const view = memberMeant((await inspectCurrentMembers(context, cluster, ['NOSPACE'])).members, member, id)
+  if (!view || view.healthy || view.host === '') return undefined
+  const target = etcdHost({ cluster, host: view.host }, context)
+  const { own, data } = await lookOnHost(target)
+  const { text, isAccepted } = await examineHistory(target, view.name, own, data)
+  return text === '' || isAccepted ? undefined : { source: view.host, why: text }
+}
 
 /** Places the data of a member that is not healthy. `text` is "" unless it may have writes that the cluster lacks. */
 async function examineHistory(target: EtcdHost, member: string, own: StateOnHost, directory?: DataDirectory) {

@@ -1,3 +1,4 @@
+import { commandText } from '../../../dsl/program/named-command.ts'
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -54,7 +55,7 @@ async function whyStillFull(scope: ClusterScope, seen: Inspection, leaving: Read
   const full = describeFull(await withQuotas(scope, staying))
   if (full.length === 0) return []
   const next = seen.members.every(({ reachable }) => reachable)
-    ? 'Run etcd-maintenance first.'
+    ? `Use ${commandText({ runbook: 'etcd-maintenance', cluster: scope.cluster.name })} first.`
     : 'Start or remove the unreachable members (etcd-remove-member), then run etcd-maintenance.'
   return [`The NOSPACE alarm would remain active: ${full.join(', ')}. ${next}`]
 }

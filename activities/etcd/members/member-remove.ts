@@ -1,3 +1,4 @@
+import { findOwnWrites } from './member-down.ts'
 import { z } from 'zod'
 import { memberGone } from '../../../dsl/inventory/cluster-model.ts'
 import { defineAction, type ActionContext } from '../../engine/action/action.ts'
@@ -19,7 +20,7 @@ import { unlessRefused } from '../../common/unless-refused.ts'
 export const memberRemove = defineAction({
   name: 'etcd.member.remove',
   title: 'remove a member',
-  doc: 'Permanently removes a member from the cluster. Never start etcd with the data of the removed member again. If the member is the leader, leadership is transferred first. Refuses to run unless the remaining members maintain quorum. A healthy voting member is removed only if the cluster keeps the specified failure tolerance. etcd does not enforce this, and would even shrink a two-member cluster to one. Does nothing if the member was already removed.',
+  doc: 'Permanently removes a member from the cluster. Never start etcd with the data of the removed member again. If the member is the leader, leadership is transferred first. Refuses to run unless the remaining members maintain quorum. A healthy voting member is removed only if the cluster keeps the specified failure tolerance. etcd does not enforce this, and would even shrink a two-member cluster to one. Asks for approval if the member has writes that the cluster lacks. Does nothing if the member was already removed.',
   effect: 'disrupt',
   service: 'removes',
   subject: ['member', 'cluster'],
@@ -53,6 +54,7 @@ export const memberRemove = defineAction({
   example: { cluster: 'demo', member: 'etcd-2', id: '8e9e05c52164694d' },
   timeoutMs: 120_000,
   disrupts: ({ cluster, member, id, margin }) => ({ cluster, removes: { member, id, margin } }),
+  givesUp: findOwnWrites,
   predict: ({ member }, model) => memberGone(model, member),
   run: async ({ cluster, member, id }, context) => {
     const voices = queryTargetsExcept(context, cluster, member)

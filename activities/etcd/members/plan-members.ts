@@ -256,7 +256,7 @@ function foundations({ seen, asked: { change }, todo }: Planning): readonly stri
 function whyTooFew({ quorumLives, quorumWhy, members }: Inspection): readonly string[] {
   if (quorumLives === 'no')
     return [
-      'The cluster has lost quorum. This requires disaster recovery (etcd-recover), not a membership change.',
+      'The cluster has lost quorum. This requires disaster recovery, not a membership change. Run etcd-inspect for the command.',
     ]
   if (quorumLives === 'unknown') return [`Could not determine whether the cluster has quorum: ${quorumWhy}`]
   const unwell = members.filter(({ healthy }) => !healthy)

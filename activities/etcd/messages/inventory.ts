@@ -1,6 +1,6 @@
 import { message, sentences } from './finding.ts'
 
-type Compared = Readonly<Record<'host' | 'expected' | 'seen' | 'hint', string>>
+type Compared = Readonly<Record<'host' | 'member' | 'expected' | 'seen' | 'hint', string>>
 
 const differs = (means: string) =>
   message(means, ({ host, expected, seen, hint }: Compared) =>
@@ -10,7 +10,7 @@ const differs = (means: string) =>
     ),
   )
 
-/** Findings of `quorate inventory check`, in addition to those based on the members' responses. */
+/** Differences between the inventory and the hosts. */
 export const ofInventory = {
   'inventory-unchecked': differs('Could not check a host, its service, its configuration or the members.'),
   'inventory-host-differs': differs(
@@ -23,6 +23,6 @@ export const ofInventory = {
   'inventory-setting-differs': differs(
     'The configuration of a member specifies a different name, URL or directory.',
   ),
-  'inventory-certificate': differs('A certificate is not accepted or expires within two weeks.'),
+  'inventory-certificate': differs('A certificate is not accepted or expires within 30 days.'),
   'inventory-host-left-out': differs('The inventory lists a host that was left out of the cluster.'),
 }

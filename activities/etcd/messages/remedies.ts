@@ -1,3 +1,4 @@
+import { commandText } from '../../../dsl/program/named-command.ts'
 import { capitalized } from '../../../dsl/util/text.ts'
 import type { FindingRemedy } from './finding.ts'
 
@@ -61,4 +62,14 @@ export function remedyText({ runbook, inputs = {}, when }: RunProposal): string 
     inputs['keep'] === '0' ? ' With keep=0, no old revisions are retained and watchers must re-list.' : '',
   ]
   return `${capitalized(lead + clauses[runbook])}.${notes.join('')}`
+}
+
+/** Advises replacing members, with the command for the first one. */
+export function replaceFirst(cluster: string, members: readonly string[]): string {
+  const command = commandText({
+    runbook: 'etcd-replace-member',
+    cluster,
+    inputs: { member: members[0] ?? '' },
+  })
+  return `Replace ${members.join(' and ')} first${members.length > 1 ? ', starting' : ''} with ${command}.`
 }

@@ -1,3 +1,4 @@
+import { readSetup } from './setup.ts'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import { memberOn } from '../../common/look-up.ts'
@@ -29,7 +30,7 @@ import type { EtcdHost } from '../host/etcd-host.ts'
 type Facts = Partial<ObservedHost>
 
 /** Observes one host. Never throws on host errors; failed checks are listed in `unknown`. */
-export async function observeHost(target: EtcdHost, details: boolean): Promise<ObservedHost> {
+export async function observeHost(target: EtcdHost, details: boolean, setup = false): Promise<ObservedHost> {
   const { name, remote: host, layout, cluster, context } = target
   const leftOut = cluster.leftOut?.includes(name) === true
   const member = memberOn(cluster, name) ?? ''
@@ -47,6 +48,9 @@ export async function observeHost(target: EtcdHost, details: boolean): Promise<O
     version: async () => ({ version: await readNextVersion(target) }),
     disk: () => readDisks(host, layout),
     settings: async () => readConfiguration(target, await settings),
+    ...(setup && {
+      setup: async () => ({ setup: await readSetup(target, await settings.catch(() => undefined)) }),
+    }),
     ...(details
       ? {
           database: async () => ({
@@ -74,7 +78,8 @@ export async function observeHost(target: EtcdHost, details: boolean): Promise<O
   const dataError = facts.dataError ?? failed.find(({ what }) => what === 'data')?.why ?? ''
   const unknown = failed.map(({ what, why }) => `Could not check the ${what} on ${name}: ${why}`)
   if (facts.dataError) unknown.push(`Could not check the data on ${name}: ${dataError}`)
-  return { ...seen, ...facts, reachable: true, dataError, unknown }
+  const errors = Object.fromEntries(failed.map(({ what, why }) => [what, why]))
+  return { ...seen, ...facts, reachable: true, dataError, unknown, failed: errors }
 }
 
 async function readService(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {

@@ -10,7 +10,7 @@ import { certificateSeen } from './host.ts'
 import type { CertificateSeen, Observation } from './observation.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
 
-type ObservedMembers = Pick<Observation, 'at' | 'etcd' | 'slow' | 'unknown'> & {
+type ObservedMembers = Pick<Observation, 'at' | 'etcd' | 'slow' | 'unknown' | 'unasked'> & {
   /** Absent if no member could be queried. */
   readonly seats?: MemberAnswers['seats']
 }
@@ -36,7 +36,7 @@ export async function observeMembers(scope: ClusterScope, hash: boolean): Promis
     const seats = Object.entries(cluster.members).map(([member, host]) => ({ member, host, ...blank }))
     const etcd = assess({ cluster, at: {}, seats, maxLag: 0 })
     const unknown = [`Could not query any member: ${error.message}`]
-    return { at: new Date().toISOString(), etcd, slow: [], unknown }
+    return { at: new Date().toISOString(), etcd, slow: [], unknown, unasked: error.message }
   }
 }
 

@@ -1,3 +1,4 @@
+import type { HostSetup } from './setup.ts'
 import { z } from 'zod'
 import type { QuorumVerdict } from '../guard/quorum-lost.ts'
 import type { EndpointStatus } from '../client/answers.ts'
@@ -165,6 +166,9 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   readonly unmounted?: boolean
   /** True if it has no configuration file, or one that describes no member, as after an installation. */
   readonly unconfigured?: boolean
+  readonly setup?: HostSetup
+  /** The errors of the checks that failed, by check. */
+  readonly failed?: Readonly<Partial<Record<'service' | 'settings' | 'setup', string>>>
   /** True if its systemd unit is masked. */
   readonly masked?: boolean
   /** Set if a stopped member's log has the removal of this one. Only determined without quorum. */
@@ -253,6 +257,8 @@ export interface Observation {
   readonly at: string
   /** The state of the members. A NOSPACE alarm does not make a member unhealthy here. */
   readonly etcd: Inspection
+  /** Set if the TLS files or the password cannot be used: the error. */
+  readonly unasked?: string
   /** The quorum verdict, based on both the members and their hosts. */
   readonly quorum: QuorumVerdict
   /** The members that responded only after a request had timed out. */

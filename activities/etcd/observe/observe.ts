@@ -27,6 +27,8 @@ export interface Parts {
    * of running members.
    */
   readonly details: boolean
+  /** Compare each host with the inventory. */
+  readonly setup?: boolean
 }
 
 /**
@@ -44,12 +46,12 @@ export async function observe(context: ActionContext, cluster: Cluster, parts: P
   return observeOnce(scope, parts)
 }
 
-async function observeOnce(scope: ClusterScope, { hash, details }: Parts): Promise<Observation> {
+async function observeOnce(scope: ClusterScope, { hash, details, setup }: Parts): Promise<Observation> {
   const { context, cluster } = scope
   const names = [...hostsOf(cluster), ...((details && cluster.leftOut) || [])]
   const asked = observeMembers(scope, hash)
   const hostNamed = (host: string) => etcdHost({ cluster, host }, context)
-  const byHost = new Map(names.map((name) => [name, observeHost(hostNamed(name), details)]))
+  const byHost = new Map(names.map((name) => [name, observeHost(hostNamed(name), details, setup)]))
   const [members, before, network, own] = await Promise.all([
     asked.then((answers) => observeQuorum(scope, answers)),
     Promise.all(byHost.values()),

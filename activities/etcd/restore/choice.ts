@@ -1,3 +1,4 @@
+import { commandText } from '../../../dsl/program/named-command.ts'
 import { z } from 'zod'
 import { fieldsFrom } from '../../engine/action/pure-action.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
@@ -82,3 +83,14 @@ export const recoveryChoice = z.strictObject({
 })
 
 export type RecoveryChoice = z.output<typeof recoveryChoice>
+
+/** Returns the command that repeats a recovery with another method. */
+export function otherWay(choice: RecoveryChoice, way: 'survivor' | 'snapshot'): string {
+  const { cluster, over, planes, acknowledgeUnreachable: off } = choice
+  const runbook = over ? 'etcd-restore-over' : planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
+  return commandText({
+    runbook,
+    cluster,
+    inputs: { way, ...(off.length > 0 && { acknowledgeUnreachable: off.join() }) },
+  })
+}

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { RefusedError } from '../../common/failure.ts'
 import { definePureAction, fieldsFrom } from '../../engine/action/pure-action.ts'
-import { type RecoveryChoice, recoveryChoice, recoveryRequest, surveyed } from './choice.ts'
+import { otherWay, type RecoveryChoice, recoveryChoice, recoveryRequest, surveyed } from './choice.ts'
 import { hostView } from './survey-view.ts'
 import { triedSurvivor } from './survivor.ts'
 
@@ -59,6 +59,8 @@ function choose({ way: wanted, ...asked }: z.output<typeof chooseInput>): Recove
 
 const hostOf = ({ host }: { readonly host: string }): string => host
 
+const restoreBackup = (choice: RecoveryChoice): string => otherWay(choice, 'snapshot')
+
 function whyImpossible(choice: RecoveryChoice): string | false {
   const { cluster, survey, way, host, path, named, planned } = choice
   const elsewhere = `${survey.unknown.join(' ')} If you have a snapshot elsewhere, pass it to etcd-restore-snapshot. For a file on this machine, use --local --snapshot FILE.`
@@ -72,7 +74,7 @@ function whyImpossible(choice: RecoveryChoice): string | false {
   if (way === 'survivor') {
     const withData = survey.hosts.filter(({ member, data }) => member !== '' && data === 'there').map(hostOf)
     if (named) return !withData.includes(host) && `${host} has no member data for ${cluster}.`
-    return withData.length === 0 && `${survey.survivor.loses} Use etcd-restore-snapshot.`
+    return withData.length === 0 && `${survey.survivor.loses} Use ${restoreBackup(choice)}.`
   }
   if (named && (host === '' || path === '')) return 'Set both snapshotHost and snapshotPath, or neither.'
   if (!named && !planned && !survey.snapshot.possible) return `${survey.snapshot.loses} ${elsewhere}`
@@ -118,12 +120,12 @@ function chooseSurvivor({ choice, survey: { byHost, ...survey }, tried }: z.outp
     named && !readable && `The data on ${host} cannot be used: ${why}`,
     tried &&
       (tried.memberId !== memberId || tried.revision < revision) &&
-      `The copy of the data on ${host} started with revision ${tried.revision} and member ID ${tried.memberId}, but the original has ${revision} and ${memberId}. Do not use this copy. Use etcd-restore-snapshot instead.`,
+      `The copy of the data on ${host} started with revision ${tried.revision} and member ID ${tried.memberId}, but the original has ${revision} and ${memberId}. Do not use this copy. Use ${restoreBackup(choice)} instead.`,
     !named &&
       backup.ownership === 'own' &&
       backup.clusterId === tried?.clusterId &&
       backup.revision > tried.revision &&
-      `The newest valid backup is at revision ${backup.revision}, but the data of ${member} is only at ${tried.revision}. Restore the backup (etcd-restore-snapshot, or etcd-recover with way=snapshot). To use this data anyway, run etcd-restore-survivor with host=${host}.`,
+      `The newest valid backup is at revision ${backup.revision}, but the data of ${member} is only at ${tried.revision}. Restore the backup with ${restoreBackup(choice)}. To use this data anyway, run etcd-restore-survivor with host=${host}.`,
   ].filter((problem) => typeof problem === 'string')
   if (problems.length > 0) throw new RefusedError(problems.join(' '), { code: 'restore-impossible' })
   const copy = tried && { path: tried.path, revision: tried.revision, keys: tried.keys }

@@ -1,3 +1,4 @@
+import { otherWay } from './choice.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { ledUntil, revivedLeases } from '../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
@@ -134,12 +135,7 @@ function proposalOf(
 }
 
 function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning }: RecoveryFigures) {
-  const { way, survey, planned, planes, named } = choice
-  const runbook = choice.over
-    ? 'etcd-restore-over'
-    : planes.length > 0
-      ? 'kubernetes-restore'
-      : 'etcd-recover'
+  const { way, survey, planned, named } = choice
   return [
     ...consequence('warning', 'foreign-backup', warning, "maybe another cluster's backup."),
     ...consequence(
@@ -157,7 +153,7 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning 
       way === 'snapshot' &&
         !planned &&
         survey.recommend === 'survivor' &&
-        `The data on ${survey.survivor.host} may be newer than this snapshot. To use it, reject and run ${runbook} with way=survivor.`,
+        `The data on ${survey.survivor.host} may be newer than this snapshot. To use it, reject and run ${otherWay(choice, 'survivor')}.`,
       'a survivor may have newer data.',
     ),
     ...consequence(

@@ -173,7 +173,7 @@ export const survey = z.strictObject({
 })
 
 export const useWorkingCluster =
-  'Use a runbook for a working cluster, such as etcd-replace-member. To restore a snapshot anyway, use etcd-restore-over.'
+  'Use a runbook for a working cluster, such as etcd-replace-member. To restore a snapshot anyway, use etcd-restore-over with way=snapshot.'
 
 /** Adds the outputs that runbook tests can omit. */
 export function completeSurvey(given: Values): Json {

@@ -1,4 +1,12 @@
-import { manualRemedy, explain, type RuleFinding, found, type FindingContext } from '../messages/explain.ts'
+import { judgeSetup } from './inventory.ts'
+import {
+  manualRemedy,
+  explain,
+  type RuleFinding,
+  found,
+  upkeep,
+  type FindingContext,
+} from '../messages/explain.ts'
 import type { Finding } from '../messages/finding.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
@@ -29,7 +37,11 @@ export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine'])
     severity: seen.etcd.healthy ? 'upkeep' : 'urgent',
     remedy: manualRemedy,
   }))
-  return [...urgent, ...unexplained, ...all.filter(({ severity }) => severity === 'upkeep')]
+  // An urgent finding often explains a difference, and editing the inventory would then be the wrong remedy.
+  const differences = (urgent.length > 0 ? [] : seen.hosts)
+    .flatMap((host) => judgeSetup(seen, host))
+    .map((one) => explain(upkeep(one), findingContextOf(seen)))
+  return [...urgent, ...unexplained, ...all.filter(({ severity }) => severity === 'upkeep'), ...differences]
 }
 
 function withQuorum(seen: Observation): readonly RuleFinding[] {

@@ -1,3 +1,4 @@
+import { areClocksApart } from '../host/target-host.ts'
 import { type RuleFinding, found, upkeep } from '../messages/explain.ts'
 import { expiry } from '../messages/hosts.ts'
 import { run } from '../messages/remedies.ts'
@@ -50,7 +51,7 @@ function judgeNetwork(
   return upkeep(found('peer-port-closed', { host, closedFrom, openFrom, itself }), !closedFrom.some(isMember))
 }
 
-const soonDays = 30
+export const soonDays = 30
 
 function judgeCertificates({ cluster, hosts, certificates: own }: Observation): readonly RuleFinding[] {
   const expiring = hosts
@@ -150,7 +151,7 @@ function judgeClocks(hosts: readonly ObservedHost[]): readonly RuleFinding[] {
   const [first, last] = [known[0], known.at(-1)]
   if (!first || !last) return []
   const apartMs = last.clockOffsetMs - first.clockOffsetMs
-  if (apartMs - last.clockWithinMs - first.clockWithinMs < 1000) return []
+  if (!areClocksApart(apartMs, last.clockWithinMs + first.clockWithinMs)) return []
   return [upkeep(found('clocks-differ', { hosts: [first.host, last.host], apartMs }))]
 }
 

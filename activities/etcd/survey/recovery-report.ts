@@ -1,3 +1,4 @@
+import { replaceFirst } from '../messages/remedies.ts'
 import { membersIn } from '../../../dsl/inventory/member-status.ts'
 import type { BackupView } from '../backup/view.ts'
 import { noPoint, type RestorePoint } from '../changes/point.ts'
@@ -178,7 +179,7 @@ function adviceWhileServing(seen: Observation, hosts: readonly HostView[], clust
   const wrong = judgeHistory(seen) ?? (seen.etcd.split && judgeSplit(seen))
   if (wrong) {
     const { message, remedy } = explain(wrong, findingContextOf(seen))
-    return `${sentences(message, remedy.text)}\n${remedy.command}`
+    return sentences(message, remedy.text, remedy.command && `Use \`${remedy.command}\`.`)
   }
   const members = hosts.filter(({ member }) => member !== '')
   const strays = members.filter((host) => host.answers && host.clusterId !== clusterId)
@@ -186,7 +187,10 @@ function adviceWhileServing(seen: Observation, hosts: readonly HostView[], clust
   if (strays.length === 0) return useWorkingCluster
   const stray = `etcd on ${names(strays)} belongs to a different cluster from the data on ${names(own)}.`
   if (2 * own.filter(({ answers }) => answers).length > members.length)
-    return `${stray} Replace ${strays.map(({ member }) => member).join(' and ')} with etcd-replace-member.`
+    return `${stray} ${replaceFirst(
+      seen.cluster,
+      strays.map(({ member }) => member),
+    )}`
   return `${stray} Decide which data to keep. To keep the data on ${names(own)}, stop etcd on ${names(strays)}. Then run etcd-inspect.`
 }
 

@@ -6,7 +6,7 @@ import { inspection } from '../inspect/inspection.ts'
 import { type Finding, finding, sentences } from '../messages/finding.ts'
 import { setAsideByRestore } from '../observe/moves.ts'
 import { certificate, databaseSeen, hostSeen, move, type Observation, way } from '../observe/observation.ts'
-import { askingEachHostOnce, observe } from '../observe/observe.ts'
+import { askingEachHostOnce, observe, type Parts } from '../observe/observe.ts'
 import { diagnose } from '../rules/diagnose.ts'
 import { checkRemedies } from './check-remedies.ts'
 import { sshLine } from './ssh-line.ts'
@@ -98,14 +98,18 @@ export const survey = defineAction({
       .boolean()
       .default(false)
       .describe('Recommend a runbook only if its plan is accepted for this cluster'),
+    inventory: z
+      .boolean()
+      .default(false)
+      .describe('Also compare each host with the inventory, as quorate inventory check does'),
   }),
   output: surveyed,
   example: { cluster: 'demo' },
   timeoutMs: 15 * 60_000,
   complete: (given) => ({ warnings: [], findings: [], history: noHistory, next: noStep, ...given }),
-  run: async ({ cluster: name, hash, plan }, context) => {
+  run: async ({ cluster: name, hash, plan, inventory: setup }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const seen = await observeWithHistory({ cluster, context: askingEachHostOnce(context) }, hash)
+    const seen = await observeWithHistory({ cluster, context: askingEachHostOnce(context) }, { hash, setup })
     const found = diagnose(seen, (host, script) => sshLine(context.inventory, host, script))
     const tryPlan = plan ? context.tryPlan : undefined
     const findings = tryPlan
@@ -139,13 +143,16 @@ export const survey = defineAction({
 /** A backup destination that hangs must not hold up a diagnosis. */
 const listingMs = 30_000
 
-async function observeWithHistory(scope: ClusterScope, hash: boolean): Promise<Observation> {
+export async function observeWithHistory(
+  scope: ClusterScope,
+  parts: Omit<Parts, 'details'>,
+): Promise<Observation> {
   const { context, cluster } = scope
   const list = (signal: AbortSignal) =>
     findBackups({ ...context, signal }, cluster.name, backupLocations(cluster, context))
   const late = () => new ActionError(`The backups were not listed within ${listingMs / 1000} s.`)
   const [seen, listed] = await Promise.all([
-    observe(context, cluster, { hash, details: true }),
+    observe(context, cluster, { ...parts, details: true }),
     attempt(() => withinTime({ ms: listingMs, signal: context.signal }, list, late)),
   ])
   const found: Backups =
@@ -155,7 +162,7 @@ async function observeWithHistory(scope: ClusterScope, hash: boolean): Promise<O
     (name) => !seen.hosts.some(({ host, reachable }) => host === name && !reachable),
   )
   const unread = 'why' in listed ? [listed.why] : silent.length > 0 ? found.unknown : []
-  return withHistory(scope, { ...seen, unknown: [...seen.unknown, ...unread] }, found, hash)
+  return withHistory(scope, { ...seen, unknown: [...seen.unknown, ...unread] }, found, parts.hash)
 }
 
 /** Converts findings into human-readable advice and a next step. */

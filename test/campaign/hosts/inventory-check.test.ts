@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { checkInventory } from '../../../activities/etcd/check/check.ts'
+import { checkInventory } from '../../../activities/etcd/survey/check-inventory.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
@@ -73,7 +73,7 @@ describeOnHosts('`quorate inventory check`', () => {
         expect.stringContaining(`${server} on h1 was not signed by ${pki}/ca.crt`),
         expect.stringContaining(`/etc/etcd/pki/server.key on h1 does not match ${server}`),
         expect.stringMatching(
-          new RegExp(`^h1: certificates valid for at least two more weeks; ${server} expires on`),
+          new RegExp(`^h1: certificates valid for at least 30 more days; ${server} expires on`),
         ),
         expect.stringMatching(
           /^h2: a service manager with an etcd service; .*systemd unit etcd-of-old\.service not found/,

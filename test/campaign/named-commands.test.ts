@@ -1,0 +1,25 @@
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { commandsIn } from '../../dsl/program/named-command.ts'
+import { failureMessage } from '../hosts/decisions.ts'
+import { untilLeaderless } from '../support/recovery.ts'
+import { startWorld, type World } from '../support/world.ts'
+
+let world: World
+beforeAll(async () => {
+  world = await startWorld()
+})
+afterAll(() => world?.close())
+
+async function suggested(): Promise<readonly string[]> {
+  const run = await world.start('etcd-remove-member', { cluster: 'demo', member: 'etcd-3' })
+  return commandsIn(await failureMessage(run), 'demo').map(({ runbook }) => runbook)
+}
+
+test('a refusal points to the diagnosis only if its own command would be refused', async () => {
+  for (const host of ['h2', 'h3']) await world.lab.run(host, 'etcd-stop')
+  await untilLeaderless(world)
+  expect(await suggested()).toEqual(['etcd-recover'])
+  // A recovery now needs the confirmation that these hosts stay off.
+  for (const host of ['h2', 'h3']) await world.lab.kill(host)
+  expect(await suggested()).toEqual(['etcd-recover', 'etcd-inspect'])
+})
