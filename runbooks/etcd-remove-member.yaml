@@ -48,7 +48,7 @@ checks:
       - that: steps.before.clusterId != "" && steps.before.leader != ""
         else: >-
           The members of ${{ inputs.cluster }} do not agree on a leader: ${{ steps.before.problems.join(' ') }}
-          If quorum is lost, use `quorate run etcd-recover -c ${{ inputs.cluster }}`.
+          If quorum is lost, use etcd-recover: `quorate run etcd-recover -c ${{ inputs.cluster }}`.
       - that: vars.left > 0
         else: ${{ inputs.member }} is the only voting member of ${{ inputs.cluster }} and cannot be removed.
       - that: '!vars.votes || vars.alive >= vars.left / 2 + 1'

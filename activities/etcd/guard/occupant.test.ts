@@ -152,3 +152,12 @@ test('a host is left out only while no member is on it', () => {
     false,
   ])
 })
+
+test.each([
+  [{ isIdle: true }, 'm1'],
+  [{}, 'm2'],
+] as const)('a copy of the data of a healthy member with %j makes its host that of %s', (state, expected) => {
+  const seen = { members: members.map((one) => ({ ...one, healthy: one.id !== '1' })) }
+  const occupant = { stopped: false, data: { ...ours, memberId: '2' }, ...state }
+  expect(memberOn(seen as unknown as Parameters<typeof memberOn>[0], 'h1', occupant)).toBe(expected)
+})

@@ -21,6 +21,8 @@ export interface Occupant {
   readonly members?: readonly Pick<EtcdMember, 'id' | 'peerUrls'>[]
   /** The member that the data directory belongs to. */
   readonly data?: Identity
+  /** Set if that data is known not to be served: etcd is crashing, or no process has the database open. */
+  readonly isIdle?: true
 }
 
 export async function findOccupant({ name, remote, layout, cluster, context }: EtcdHost): Promise<Occupant> {
@@ -37,6 +39,7 @@ export async function findOccupant({ name, remote, layout, cluster, context }: E
   return {
     stopped: state === 'stopped' && silent && (inPlace === undefined || inPlace.open === 'no'),
     ...(status && { answers: { memberId: status.memberId, clusterId: status.clusterId } }),
+    ...((state === 'restarting' || inPlace?.open === 'no') && { isIdle: true }),
     ...defined({ members: membership?.members, data: inPlace?.identity }),
   }
 }
@@ -102,16 +105,21 @@ export const formerIdsOn = ({ leftOut = [], formerIds = [] }: Cluster, host: str
 
 /**
  * Returns the name of the member on a host: the one that responds, the one that owns the data, or the one that the
- * inspection expects there, in that order.
+ * inspection expects there, in that order. Idle data of a member that is healthy elsewhere is only a copy.
  */
 export function memberOn(
   { members }: Pick<Inspection, 'members'>,
   host: string,
-  { answers, data }: Occupant,
+  { answers, data, isIdle }: Occupant,
 ): string | undefined {
   const byId = (identity: Identity | undefined) =>
     identity && members.find(({ id }) => id === identity.memberId)
-  const found = byId(answers) ?? byId(data) ?? members.find((view) => (view.peerHost || view.host) === host)
+  const owner = byId(data)
+  const isCopy = isIdle && owner?.healthy && owner.host !== host
+  const found =
+    byId(answers) ??
+    (isCopy ? undefined : owner) ??
+    members.find((view) => (view.peerHost || view.host) === host)
   return found?.name
 }
 

@@ -74,7 +74,10 @@ function whyImpossible(choice: RecoveryChoice): string | false {
   if (way === 'survivor') {
     const withData = survey.hosts.filter(({ member, data }) => member !== '' && data === 'there').map(hostOf)
     if (named) return !withData.includes(host) && `${host} has no member data for ${cluster}.`
-    return withData.length === 0 && `${survey.survivor.loses} Use ${restoreBackup(choice)}.`
+    return (
+      withData.length === 0 &&
+      `${survey.survivor.loses} Use etcd-restore-snapshot, or ${restoreBackup(choice)}.`
+    )
   }
   if (named && (host === '' || path === '')) return 'Set both snapshotHost and snapshotPath, or neither.'
   if (!named && !planned && !survey.snapshot.possible) return `${survey.snapshot.loses} ${elsewhere}`
