@@ -8,7 +8,7 @@ import type { ClusterKind } from './engine/action/kind.ts'
 import { type RecordPort, redactedRecord } from './engine/action/record.ts'
 import { type EtcdEnvironment, ownHostsOf } from './etcd/client/environment.ts'
 import { createEtcdPool } from './etcd/client/pool.ts'
-import { etcdSystem } from './etcd/system.ts'
+import { etcdSystem } from './etcd/plugin.ts'
 import { createHosts, type Hosts, type HostsOptions } from './host/ssh/hosts.ts'
 
 export interface EnvironmentOptions {

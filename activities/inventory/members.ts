@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { addMember, removeMember, returnHost } from '../../dsl/inventory/change-members.ts'
-import { setScheme } from '../../dsl/inventory/set-scheme.ts'
+import { setScheme } from '../etcd/reconfigure/set-scheme.ts'
 import { defineAction } from '../engine/action/action.ts'
 import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
 

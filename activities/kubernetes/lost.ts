@@ -9,8 +9,8 @@ import { layoutOn } from '../etcd/client/look-up.ts'
 import { findData } from '../etcd/data/preconditions.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { compareLogEnds, logEnd } from '../etcd/host/data-directories.ts'
-import { externalWalDir } from '../host/files/names.ts'
-import { findScratch } from '../host/files/places.ts'
+import { externalWalDir } from '../etcd/host/names.ts'
+import { findScratch } from '../etcd/host/places.ts'
 import { runThrowaway } from '../etcd/restore/throwaway.ts'
 import {
   type LaterKey,

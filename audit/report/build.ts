@@ -10,7 +10,7 @@ import { clusterCollector, nowText } from './cluster.ts'
 import { incidentCollector } from './incident.ts'
 import type { Bypassed, Call, GuardReport, Repeated, Report, StepReport, Try, Unfinished } from './model.ts'
 import { peopleCollector } from './people.ts'
-import { RecoveryCollector, withOutage } from './recovery.ts'
+import { RecoveryCollector, withOutage } from '../etcd/recovery.ts'
 import { troublesOf } from './troubles.ts'
 
 /** The limits for human-readable reports. The JSON report is unlimited. */

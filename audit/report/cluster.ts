@@ -3,7 +3,7 @@ import { type MemberStatus, membersIn } from '../../dsl/inventory/member-status.
 import type { Json } from '../../dsl/program/program.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { ClusterChange, ObservedCluster, MarginPoint, MemberState, InStep } from './model.ts'
-import { lostSurveyIn, surveyedMembers } from './survey.ts'
+import { lostSurveyIn, surveyedMembers } from '../etcd/survey.ts'
 import { counted, moment } from './times.ts'
 
 /**

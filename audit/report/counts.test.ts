@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { limited } from './content.ts'
-import { lostSurveyIn, survivorLoss } from './survey.ts'
+import { lostSurveyIn, survivorLoss } from '../etcd/survey.ts'
 import { shortened } from './visible.ts'
 
 test('a count of one is in the singular', () => {

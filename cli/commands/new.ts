@@ -6,7 +6,7 @@ import type { z } from 'zod'
 import { listed } from '../../dsl/util/near.ts'
 import { newActionFiles } from '../files/new-action.ts'
 import { actionSubject, newKindFiles } from '../files/new-kind.ts'
-import { newRunbookFiles } from '../files/new-runbook.ts'
+import { newRunbookFiles } from '../etcd/new-runbook.ts'
 import { createFile, makeDirectory } from '../../disk/durable.ts'
 
 export const newCommand: Command = {

@@ -1,4 +1,4 @@
-import type { StarterFile } from './new-runbook.ts'
+import type { StarterFile } from '../etcd/new-runbook.ts'
 
 /** Returns the prefix of a kind's action names. */
 export const actionSubject = (kind: string): string => kind.replaceAll('-', '')

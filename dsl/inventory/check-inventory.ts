@@ -7,7 +7,7 @@ import {
   normalAddress,
 } from '../util/address.ts'
 import { backupComplaints, type BackupSource } from './backup-settings.ts'
-import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands, hostsIn } from './etcd-layout.ts'
+import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands, hostsIn } from '../etcd/layout.ts'
 import type { JoinedParts } from './inventory-parts.ts'
 import type { ClusterSource, EtcdSource, InventorySource, AfterSource } from './inventory-schema.ts'
 import { listed, suggest } from '../util/near.ts'

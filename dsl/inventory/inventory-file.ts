@@ -1,7 +1,7 @@
 import { parseBytes } from '../util/duration.ts'
 import { bareAddress, withoutBrackets } from '../util/address.ts'
 import { checkInventory } from './check-inventory.ts'
-import { etcdLayout, runsEtcd, workDirOf, hostsIn } from './etcd-layout.ts'
+import { etcdLayout, runsEtcd, workDirOf, hostsIn } from '../etcd/layout.ts'
 import { type InventoryText, type JoinedParts, joinParts } from './inventory-parts.ts'
 import type { ClusterSource, HostSource, InventorySource, SshSource } from './inventory-schema.ts'
 import { backupFrom, type Resolve, withPath } from './backup-settings.ts'

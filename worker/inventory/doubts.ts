@@ -12,7 +12,7 @@ import { closeAfter } from '../../dsl/util/attempt.ts'
 import { own } from '../../dsl/util/json.ts'
 import { type CurrentInventory, joinInventory } from './kept.ts'
 import { formerKeys } from './keys.ts'
-import { type MemberCheck, readMembersOnHosts } from './members-on-hosts.ts'
+import { type MemberCheck, readMembersOnHosts } from '../../activities/etcd/check/member-places.ts'
 
 /**
  * Compares the changes that the inventory files lack with etcd's member list or, without quorum, with the hosts. An

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { memberStopped } from '../../../dsl/inventory/cluster-model.ts'
 import { defineAction } from '../../engine/action/action.ts'
-import { setAsideWords } from '../../host/files/names.ts'
+import { setAsideWords } from '../host/names.ts'
 import { setAsideScript } from '../host/scripts.ts'
 import { ActionError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'

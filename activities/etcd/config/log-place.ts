@@ -1,5 +1,5 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { logOf } from '../../host/files/names.ts'
+import { logOf } from '../host/names.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type Mounts, readMounts, pathSeen } from './mounts.ts'
 import type { SettingValues } from '../settings/settings-text.ts'

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { lastRanNote } from '../host/last-ran-here.ts'
-import { moveWords, setAsideWords, stagingSuffix, suffixOf } from '../../host/files/names.ts'
+import { moveWords, setAsideWords, stagingSuffix, suffixOf } from '../host/names.ts'
 import { activateScript, deactivateScript, putBackScript, setAsideScript } from '../host/scripts.ts'
-import { isMadeBy } from '../../host/inspect/made-by-run.ts'
+import { isMadeBy } from '../host/made-by-run.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import {
   activationNote,

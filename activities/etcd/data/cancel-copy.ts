@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { attempt } from '../../common/failure.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { revokeKeyFor } from '../../host/copy/copy-key.ts'
-import { externalWalDir } from '../../host/files/names.ts'
-import { findStaging } from '../../host/files/places.ts'
+import { externalWalDir } from '../host/names.ts'
+import { findStaging } from '../host/places.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 
 export const cancelCopy = defineAction({

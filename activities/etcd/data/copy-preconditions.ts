@@ -8,8 +8,8 @@ import {
   UnfitDirectory,
 } from '../../host/copy/copy-manifest.ts'
 import { isClosed } from '../host/data-directories.ts'
-import { externalWalDir, whyNotAlike } from '../../host/files/names.ts'
-import { findStaging } from '../../host/files/places.ts'
+import { externalWalDir, whyNotAlike } from '../host/names.ts'
+import { findStaging } from '../host/places.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { stoppingActions, findData } from './preconditions.ts'
 import { etcdHost } from '../host/etcd-host.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
-import { inventoryWith } from '../../../dsl/inventory/found-inventory.ts'
+import { inventoryWith } from './found-inventory.ts'
 import { readInventory } from '../../../dsl/inventory/inventory-file.ts'
 import { clientUrl, type Inventory, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import type { Values } from '../../../dsl/util/json.ts'

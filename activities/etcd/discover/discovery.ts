@@ -1,5 +1,5 @@
 import { withPath } from '../../../dsl/inventory/backup-settings.ts'
-import type { FoundHost, FoundInventory } from '../../../dsl/inventory/found-inventory.ts'
+import type { FoundHost, FoundInventory } from './found-inventory.ts'
 import type { Host, Inventory, OpenSshSettings } from '../../../dsl/inventory/inventory.ts'
 import { certificateFor } from './client-certificate.ts'
 import { type ScannedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'

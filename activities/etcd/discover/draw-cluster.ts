@@ -1,4 +1,4 @@
-import type { FoundCluster } from '../../../dsl/inventory/found-inventory.ts'
+import type { FoundCluster } from './found-inventory.ts'
 import { layoutOfMember } from './cluster-layout.ts'
 import {
   byName,

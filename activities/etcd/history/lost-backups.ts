@@ -1,5 +1,5 @@
 import { attempt } from '../../common/failure.ts'
-import { madeByFile } from '../../host/inspect/made-by-run.ts'
+import { madeByFile } from '../host/made-by-run.ts'
 import { filesAt } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import { hex32 } from '../backup/snapshot-script.ts'

@@ -1,4 +1,4 @@
-import { logOf } from '../../host/files/names.ts'
+import { logOf } from '../host/names.ts'
 import type { EndpointStatus } from '../client/answers.ts'
 import { type ClusterScope, type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { readWalSegment, type WalSegment } from '../host/wal-end.ts'

@@ -5,7 +5,7 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { compareLogEnds, readDataDirectories, logEnd } from './data-directories.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
-import { type DataLayout, logOf } from '../../host/files/names.ts'
+import { type DataLayout, logOf } from './names.ts'
 import type { Identity } from './wal-head.ts'
 import { askScript } from './ask.ts'
 

@@ -1,4 +1,4 @@
-import { whileListening } from '../../host/inspect/listener.ts'
+import { whileListening } from './listener.ts'
 import type { EtcdHost } from './etcd-host.ts'
 import { type PortState, probePorts } from '../../host/inspect/ports.ts'
 import { attempt } from '../../common/failure.ts'

@@ -14,8 +14,8 @@ import { afterAll, describe, expect, test } from '@jest/globals'
 import { readDiskUsage } from './facts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readDataDirectories, hasData } from './data-directories.ts'
-import { moveWords, setAsideWords, suffixOf } from '../../host/files/names.ts'
-import { canCreateLog, findScratch, findStaging } from '../../host/files/places.ts'
+import { moveWords, setAsideWords, suffixOf } from './names.ts'
+import { canCreateLog, findScratch, findStaging } from './places.ts'
 import {
   activateScript,
   deactivateScript,

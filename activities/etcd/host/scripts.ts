@@ -1,4 +1,4 @@
-import { skipNonData } from '../../host/files/places.ts'
+import { skipNonData } from './places.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 export const prepareFunction = shellScript('etcd/host/prepare-function.sh')

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
-import { setAddress } from '../../../dsl/inventory/set-address.ts'
+import { setAddress } from './set-address.ts'
 import { own } from '../../../dsl/util/json.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { yes } from '../../common/answer.ts'

@@ -6,7 +6,7 @@ import { attempt } from '../../common/failure.ts'
 import { stoppingActions } from '../data/preconditions.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
-import { isMadeBy } from '../../host/inspect/made-by-run.ts'
+import { isMadeBy } from '../host/made-by-run.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 
 interface Fencing {

@@ -1,5 +1,5 @@
 import { certificatesIn } from '../../host/inspect/judge-certificate.ts'
-import { notMountedText } from '../../host/inspect/not-mounted.ts'
+import { notMountedText } from '../host/not-mounted.ts'
 import { minorOf } from '../client/versions.ts'
 import type { RefusedSetting } from '../config/refused-settings.ts'
 import { variableOf } from '../settings/settings-text.ts'

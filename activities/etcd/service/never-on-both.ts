@@ -18,7 +18,7 @@ import { RefusedError } from '../../common/failure.ts'
 import { parseUrl } from '../settings/urls.ts'
 import { isOwnAddress } from '../config/own-addresses.ts'
 import { whyNoAnswer } from '../inspect/reached-by.ts'
-import { isMadeBy } from '../../host/inspect/made-by-run.ts'
+import { isMadeBy } from '../host/made-by-run.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 /**

@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
-import { findUnbindable } from '../../host/inspect/bindable.ts'
+import { findUnbindable } from '../host/bindable.ts'
 import { checkCertificateFiles } from '../config/certificates.ts'
 import { settingsIn } from '../config/config-file.ts'
 import { planConfig } from '../config/config-plan.ts'

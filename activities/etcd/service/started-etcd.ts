@@ -1,5 +1,5 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { logOf } from '../../host/files/names.ts'
+import { logOf } from '../host/names.ts'
 import { readIdentity } from '../host/wal-head.ts'
 import { addressInProc, type Port } from '../../host/inspect/ports.ts'
 

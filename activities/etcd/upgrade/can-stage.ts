@@ -5,7 +5,7 @@ import { hasRoom } from '../../host/inspect/room.ts'
 import { readImage, findPresentImage, isPod } from './pod-image.ts'
 import { readLocalPrograms, programNames, readRemotePrograms, type StagedPrograms } from './programs.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
-import { versionsDirOf } from '../../../dsl/inventory/etcd-layout.ts'
+import { versionsDirOf } from '../../../dsl/etcd/layout.ts'
 
 export type ProgramSource = NonNullable<Awaited<ReturnType<typeof findProgramSource>>>
 

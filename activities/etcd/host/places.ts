@@ -4,10 +4,10 @@
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
 import { type Answer, no, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
-import { placeFunctions } from '../inspect/place-functions.ts'
-import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
+import { placeFunctions } from '../../host/inspect/place-functions.ts'
+import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { type DataLayout, externalWalDir, stagingSuffix } from './names.ts'
-import { plainName } from './shell-functions.ts'
+import { plainName } from '../../host/files/shell-functions.ts'
 
 type Run = Pick<RunIdentity, 'key'>
 

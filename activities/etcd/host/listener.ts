@@ -1,8 +1,8 @@
 import { bracketed } from '../../../dsl/util/address.ts'
 import { ActionError } from '../../common/failure.ts'
-import type { RemoteHost } from '../ssh/remote-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { until } from '../../common/until.ts'
-import { type Port, probePorts } from './ports.ts'
+import { type Port, probePorts } from '../../host/inspect/ports.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
 interface Listening {

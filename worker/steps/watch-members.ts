@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterStatus, MemberStatus } from '../../../dsl/inventory/member-status.ts'
+import type { ClusterStatus, MemberStatus } from '../../dsl/inventory/member-status.ts'
 
 /** Polls the state of every member until `signal` aborts, and reports each result. */
 export async function watchMembers(

@@ -1,5 +1,5 @@
-import { manualRemedy } from '../messages/explain.ts'
-import { type Finding, type FindingRemedy, sentences } from '../messages/finding.ts'
+import { manualRemedy } from '../../etcd/messages/explain.ts'
+import { type Finding, type FindingRemedy, sentences } from '../../etcd/messages/finding.ts'
 
 /** Plans a runbook. Returns why it would be refused, or `undefined` if its plan is accepted. */
 type TryPlan = (remedy: FindingRemedy) => Promise<string | undefined>

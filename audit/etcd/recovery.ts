@@ -2,7 +2,7 @@ import type { Availability, RequestStats } from '../../views/availability.ts'
 import { type Recovery, type RecoverySource, ledUntil, acceptsWrites } from '../../views/recovery.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
-import { momentOf } from './attempts.ts'
+import { momentOf } from '../report/attempts.ts'
 import {
   backupsShape,
   type LostSurvey,

@@ -1,8 +1,8 @@
 import type { Discovery } from '../../activities/etcd/discover/discovery.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { flowYaml } from '../../dsl/yaml/write-yaml.ts'
-import { availableWidth, table } from './table.ts'
-import { hanging, plainLine, styled, type Terminal } from './terminal.ts'
+import { availableWidth, table } from '../view/table.ts'
+import { hanging, plainLine, styled, type Terminal } from '../view/terminal.ts'
 import { textDifference } from '../../activities/common/text-difference.ts'
 
 /** Prints the discovery results: the members, each value with its source, and any warnings. */

@@ -1,9 +1,9 @@
-import { isLoopback, normalAddress } from '../util/address.ts'
-import { canonicalText } from '../util/canonical.ts'
-import { isJsonMap, type Json, own, type Values, listIn } from '../util/json.ts'
-import { etcdLayout } from './etcd-layout.ts'
-import { type InventorySource, inventorySchema } from './inventory-schema.ts'
-import { mapAt, valueAt, withValue } from './cluster-facts.ts'
+import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
+import { canonicalText } from '../../../dsl/util/canonical.ts'
+import { isJsonMap, type Json, own, type Values, listIn } from '../../../dsl/util/json.ts'
+import { etcdLayout } from '../../../dsl/etcd/layout.ts'
+import { type InventorySource, inventorySchema } from '../../../dsl/inventory/inventory-schema.ts'
+import { mapAt, valueAt, withValue } from '../../../dsl/inventory/cluster-facts.ts'
 
 /** The information discovered from hosts and members, in inventory form. */
 export interface FoundInventory {

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { down, sampleSurvey, wiped } from '../../../test/support/samples/survey.ts'
-import { diagnose } from '../rules/diagnose.ts'
+import { diagnose } from '../../etcd/rules/diagnose.ts'
 import { checkRemedies } from './check-remedies.ts'
-import { adviceOf } from './survey.ts'
+import { adviceOf } from '../../etcd/survey/survey.ts'
 
 const findings = diagnose(
   sampleSurvey({ member: { 'etcd-2': down }, host: { h2: wiped }, database: { 'etcd-1': { worth: true } } }),

@@ -1,4 +1,4 @@
-import type { RemoteHost } from '../ssh/remote-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /**
@@ -19,4 +19,4 @@ export async function findUnbindable(
   })
 }
 
-const script = shellScript('host/inspect/bindable.sh')
+const script = shellScript('etcd/host/bindable.sh')

@@ -1,5 +1,12 @@
-import { applyEdits, type Edited, quoted, refused, rootOf, unsafeLayout } from './inventory-edit.ts'
-import { childOf, wordOf, type YamlNode } from '../yaml/yaml-node.ts'
+import {
+  applyEdits,
+  type Edited,
+  quoted,
+  refused,
+  rootOf,
+  unsafeLayout,
+} from '../../../dsl/inventory/inventory-edit.ts'
+import { childOf, wordOf, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 
 export interface AddressChange {
   readonly host: string

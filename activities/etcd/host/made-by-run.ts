@@ -1,6 +1,6 @@
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
-import { readTextOnHost } from './text-on-host.ts'
-import type { RemoteHost } from '../ssh/remote-host.ts'
+import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /**
  * A marker file in a data directory that a run restored. Its first line is the run key. etcd ignores the file. The

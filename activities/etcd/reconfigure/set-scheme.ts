@@ -10,8 +10,8 @@ import {
   type TextEdit,
   unsafeLayout,
   wordsOf,
-} from './inventory-edit.ts'
-import { childOf, entriesOf, entryOf, wordOf, type YamlNode } from '../yaml/yaml-node.ts'
+} from '../../../dsl/inventory/inventory-edit.ts'
+import { childOf, entriesOf, entryOf, wordOf, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 
 export interface SchemeChange {
   readonly cluster: string

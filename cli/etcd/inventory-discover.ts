@@ -2,11 +2,11 @@ import { relative } from 'node:path'
 import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
 import type { UnknownHostKeyError } from '../../activities/host/ssh/ssh2-login.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
-import type { FoundInventory } from '../../dsl/inventory/found-inventory.ts'
+import type { FoundInventory } from '../../activities/etcd/discover/found-inventory.ts'
 import { mapValues } from '../../dsl/util/json.ts'
 import type { Command, Invocation } from '../command.ts'
-import type { FoundCertificate } from '../files/copied-certificate.ts'
-import type { PresentInventory } from '../files/discovered-inventory.ts'
+import type { FoundCertificate } from './copied-certificate.ts'
+import type { PresentInventory } from './discovered-inventory.ts'
 import type { askToConfirm } from '../view/question.ts'
 import { ownInventory } from '../files/inventory-file.ts'
 
@@ -36,11 +36,11 @@ the inventory is preserved. Without a terminal, it writes only if you pass --yes
   async run(invocation) {
     const { positionals, flags, terminal, environment } = invocation
     const file = ownInventory(flags.text('inventory'), environment)
-    const { readPresentInventory } = await import('../files/discovered-inventory.ts')
+    const { readPresentInventory } = await import('./discovered-inventory.ts')
     const { discover } = await import('../../activities/etcd/discover/discover.ts')
     const { withoutSecrets } = await import('../../activities/common/redact/leaving.ts')
-    const { ensureKnownHosts } = await import('../files/known-hosts-file.ts')
-    const { sshGiven } = await import('../files/ssh-given.ts')
+    const { ensureKnownHosts } = await import('./known-hosts-file.ts')
+    const { sshGiven } = await import('./ssh-given.ts')
     const present = await readPresentInventory(file)
     const { ssh, shown } = sshGiven(flags, file, present.content)
     const discovery = await discover({
@@ -71,7 +71,7 @@ async function trusts({ terminal, flags }: Invocation, unknown: UnknownHostKeyEr
   if (terminal.keys === undefined || flags.on('json')) return false
   const { fingerprint } = await import('../../activities/host/ssh/known-hosts.ts')
   const { describeHost } = await import('../../activities/host/ssh/ssh-words.ts')
-  const { addHostKey } = await import('../files/known-hosts-file.ts')
+  const { addHostKey } = await import('./known-hosts-file.ts')
   const shown = `${describeHost(unknown.host)} is not a known host. Its key fingerprint is ${fingerprint(unknown.key)}.`
   if (!(await asks(terminal, `${shown}\nIs this the correct host key?`))) return false
   await addHostKey(unknown)
@@ -82,9 +82,9 @@ async function trusts({ terminal, flags }: Invocation, unknown: UnknownHostKeyEr
 async function conclude(invocation: Invocation, present: PresentInventory, discovery: OpenDiscovery) {
   const { terminal, flags } = invocation
   const { ActionError } = await import('../../activities/common/failure.ts')
-  const { copyCertificate } = await import('../files/copied-certificate.ts')
-  const { discoveredText, writeInventory } = await import('../files/discovered-inventory.ts')
-  const { showChange, showDiscovery, showEnd } = await import('../view/view-discovery.ts')
+  const { copyCertificate } = await import('./copied-certificate.ts')
+  const { discoveredText, writeInventory } = await import('./discovered-inventory.ts')
+  const { showChange, showDiscovery, showEnd } = await import('./view-discovery.ts')
   const [mode, isJson] = [modeOf(invocation), flags.on('json')]
   if (!isJson) showDiscovery(terminal, discovery)
   if (discovery.obstacle !== '') throw new ActionError(`${discovery.obstacle} Nothing was written.`)
@@ -124,7 +124,7 @@ async function chosenCertificates(
   { inventory }: PresentInventory,
   { certificates }: OpenDiscovery,
 ): Promise<readonly FoundCertificate[]> {
-  const { copyQuestion, filesBeside } = await import('../files/copied-certificate.ts')
+  const { copyQuestion, filesBeside } = await import('./copied-certificate.ts')
   const chosen: FoundCertificate[] = []
   for (const [cluster, certificate] of Object.entries(certificates)) {
     if (inventory.clusters[cluster]?.tls !== undefined) continue

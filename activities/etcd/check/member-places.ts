@@ -1,13 +1,13 @@
-import { type Answer, no, unknown, yes } from '../../activities/common/answer.ts'
-import { attempt } from '../../activities/common/failure.ts'
-import { withRedaction } from '../../activities/common/redact/leaving.ts'
-import { unrecorded } from '../../activities/engine/action/record.ts'
-import { createEnvironment } from '../../activities/environment.ts'
-import { hasData, readDataDirectories } from '../../activities/etcd/host/data-directories.ts'
-import { readFence } from '../../activities/etcd/managers/fence-note.ts'
-import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
-import { closeAfter } from '../../dsl/util/attempt.ts'
-import { own } from '../../dsl/util/json.ts'
+import { type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { attempt } from '../../common/failure.ts'
+import { withRedaction } from '../../common/redact/leaving.ts'
+import { unrecorded } from '../../engine/action/record.ts'
+import { createEnvironment } from '../../environment.ts'
+import { hasData, readDataDirectories } from '../host/data-directories.ts'
+import { readFence } from '../managers/fence-note.ts'
+import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
+import { closeAfter } from '../../../dsl/util/attempt.ts'
+import { own } from '../../../dsl/util/json.ts'
 
 /** Checks whether a member is where a version of the inventory expects it. */
 export type MemberCheck = (cluster: Cluster, member: string) => Answer

@@ -30,7 +30,7 @@ if a destination is unreachable or a backup is broken.`,
       kind === undefined ? name : [],
     )
     if (named !== undefined && !names.includes(named)) throw unknownName('cluster', named, names)
-    const { readBackups } = await import('../files/read-backups.ts')
+    const { readBackups } = await import('./read-backups.ts')
     const chosen = named === undefined ? names : [named]
     const clusters = await readBackups(seen.inventory, chosen, flags.on('verify'))
     const rows = clusters.flatMap(({ cluster, backups: all }) =>

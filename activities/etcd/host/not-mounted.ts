@@ -1,4 +1,4 @@
-import type { RemoteHost } from '../ssh/remote-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 export const notMountedFunction = shellScript('host/inspect/not-mounted-function.sh')

@@ -1,6 +1,6 @@
 import { bareAddress } from '../util/address.ts'
-import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
-import type { EtcdConfig, EtcdLayout, Service } from './inventory.ts'
+import type { ClusterSource, EtcdSource, InventorySource } from '../inventory/inventory-schema.ts'
+import type { EtcdConfig, EtcdLayout, Service } from '../inventory/inventory.ts'
 import { defined } from '../util/json.ts'
 
 /** True for an etcd cluster. Clusters of other kinds have no etcd configuration. */
