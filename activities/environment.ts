@@ -6,10 +6,12 @@ import { createHttp } from './common/http/client.ts'
 import type { RecordedRuns, SharedInventory } from './engine/action/action.ts'
 import type { ClusterKind } from './engine/action/kind.ts'
 import { type RecordPort, redactedRecord } from './engine/action/record.ts'
-import { type EtcdEnvironment, ownHostsOf } from './etcd/client/environment.ts'
-import { createEtcdPool } from './etcd/client/pool.ts'
-import { etcdSystem } from './etcd/plugin.ts'
 import { createHosts, type Hosts, type HostsOptions } from './host/ssh/hosts.ts'
+import { type Environment, joined } from './engine/action/environment.ts'
+import { plugins } from './plugins.ts'
+import type { Plugin } from './engine/action/plugin.ts'
+import { defaultKind } from '../dsl/systems.ts'
+import { own } from '../dsl/util/json.ts'
 
 export interface EnvironmentOptions {
   /** Reads the inventory. Throws `InputError` if it is invalid. */
@@ -36,7 +38,7 @@ const poolKeyOf = cached((hosts: Inventory['hosts']): string => {
   return createHash('sha256').update(JSON.stringify(logins)).digest('hex')
 })
 
-export function createEnvironment(options: EnvironmentOptions): EtcdEnvironment {
+export function createEnvironment(options: EnvironmentOptions): Environment {
   const { loadInventory, record, recordWaitMs, ssh = {}, http = allowedAddresses(undefined) } = options
   const pools = new Map<string, Hosts>()
   const hosts = (inventory: Inventory): Hosts => {
@@ -45,7 +47,10 @@ export function createEnvironment(options: EnvironmentOptions): EtcdEnvironment 
     pools.set(key, pool)
     return pool
   }
-  const etcd = createEtcdPool(ownHostsOf({ inventory: loadInventory, hosts }))
+  const connected = connectPlugins({ inventory: loadInventory, hosts })
+  const builtIn = Object.entries(plugins).flatMap(([name, { kind }]) =>
+    kind ? [[name, () => kind] as const] : [],
+  )
   return {
     inventory: loadInventory,
     shared: options.shared,
@@ -53,14 +58,23 @@ export function createEnvironment(options: EnvironmentOptions): EtcdEnvironment 
     record: redactedRecord(record),
     recordWaitMs,
     hosts,
-    etcd,
-    system: etcdSystem(etcd),
+    ...connected,
     http: createHttp(http),
-    kinds: options.kinds ?? new Map(),
+    kinds: new Map([...builtIn, ...(options.kinds ?? [])]),
     async close() {
-      etcd.close()
+      for (const one of connected.connections) one.close()
       await Promise.all([...pools.values()].map((pool) => pool.close()))
       pools.clear()
     },
   }
 }
+
+/** Returns new connections to the members, as fields of an environment. The caller closes them. */
+export function connectPlugins(environment: Pick<Environment, 'inventory' | 'hosts'>) {
+  const connections = Object.values(plugins).flatMap(({ connect }) => connect?.(environment) ?? [])
+  return { ...joined(connections.map(({ pools }) => pools)), connections }
+}
+
+/** Returns undefined for a kind that is defined in YAML. */
+export const pluginOf = ({ kind = defaultKind }: { readonly kind?: string } = {}): Plugin | undefined =>
+  own(plugins, kind)

@@ -72,6 +72,7 @@ try {
 
 function acting(effect: 'read' | 'change', commands: number): Action {
   return defineAction({
+    needs: [],
     name: 'bench.act',
     title: 'act',
     doc: 'Runs no-op commands on a host.',

@@ -16,7 +16,7 @@ import { NoSuchRun, unlessNotFound } from './errors.ts'
 import { queryRun } from './query.ts'
 import { pickRun } from './run-id.ts'
 import { type RunEnding, readEnding } from './run-ending.ts'
-import { phaseAppearances } from '../views/run/run.ts'
+import { phaseAppearances, isFinalPhase } from '../views/run/run.ts'
 import { asObserved, type DownMember, downMembersIn } from '../dsl/inventory/down-members.ts'
 import { auditOutageCode } from '../dsl/util/outage.ts'
 
@@ -279,9 +279,6 @@ const attributes = {
   state: defineSearchAttributeKey('QuorateState', SearchAttributeType.KEYWORD),
   by: defineSearchAttributeKey('QuorateBy', SearchAttributeType.KEYWORD),
 }
-
-export const isFinalPhase = (phase: RunPhase | undefined): boolean =>
-  ['done', 'rolledBack', 'aborted', 'cancelled', 'failed'].includes(phase ?? '')
 
 const phases: Readonly<Record<string, RunPhase>> = {
   COMPLETED: 'done',

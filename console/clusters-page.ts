@@ -18,11 +18,13 @@ import { type ClusterCheck, readObservation } from './observation.ts'
 import { rangePicture } from './range-picture.ts'
 import type { Visit } from './visit.ts'
 import { listOpenRuns, runLinks } from './waiting-page.ts'
+import { isInspection, systemOf } from '../dsl/systems.ts'
+import { own } from '../dsl/util/json.ts'
 
 const [clustersInPage, mostFindings] = [12, 5]
 const staleMs = 60_000
 
-const inspecting = (cluster: string) => ({ runbook: inspection, clusters: [cluster] })
+const inspecting = (cluster: string, runbook = inspection) => ({ runbook, clusters: [cluster] })
 
 /** Renders the clusters that the user can view, with the results of their latest inspections. */
 export async function clustersPage(visit: Visit): Promise<Page> {
@@ -38,12 +40,12 @@ export async function clustersPage(visit: Visit): Promise<Page> {
       const changedMs = Math.max(
         ...recent.map(
           ({ began, ended }) =>
-            (began?.runbook !== inspection && ended?.outcome !== 'planned' && ended?.endedMs) || 0,
+            (!isInspection(began?.runbook) && ended?.outcome !== 'planned' && ended?.endedMs) || 0,
         ),
       )
       return cardOf(
         { visit, programs, cluster, runs, changedMs },
-        await readObservation(visit.store, cluster.name),
+        await readObservation(visit.store, cluster),
       )
     }),
   )
@@ -56,7 +58,7 @@ export async function clustersPage(visit: Visit): Promise<Page> {
     cards.length > 0 ? cards : html`<p>No matching clusters that you are allowed to view.</p>`,
     matching.length > from + clustersInPage &&
       html`<p><a href="${fields.with('/', { from: String(from + clustersInPage) })}">More clusters</a></p>`,
-    open.some(({ runbook }) => runbook === inspection) && reloading,
+    open.some(({ runbook }) => isInspection(runbook)) && reloading,
   ])
 }
 
@@ -71,12 +73,13 @@ interface Card {
 
 function cardOf(card: Card, seen: ClusterCheck | undefined): Content {
   const {
-    cluster: { name, kind, members },
+    cluster: { name, members },
     runs,
   } = card
-  const isChecked = runs.some(({ runbook }) => runbook === inspection)
+  const isChecked = runs.some(({ runbook }) => isInspection(runbook))
   const isOutdated = seen !== undefined && seen.atMs < card.changedMs
-  const isStale = kind === undefined && !isChecked && (isOutdated || Date.now() - (seen?.atMs ?? 0) > staleMs)
+  const mayCheck = card.visit.may('look', inspecting(name, systemOf(card.cluster).runbooks.inspect))
+  const isStale = mayCheck && !isChecked && (isOutdated || Date.now() - (seen?.atMs ?? 0) > staleMs)
   const check = `/clusters/${encodeURIComponent(name)}`
   const when =
     seen &&
@@ -85,11 +88,11 @@ function cardOf(card: Card, seen: ClusterCheck | undefined): Content {
       >${Date.now() - seen.atMs > 5 * staleMs && html`, <strong class="warn">more than five minutes ago</strong>`}.`
   return html`<section class="card" aria-label="${name}">
     <h2>${name}</h2>
-    ${live(`${name}/runs`, runLinks(runs.filter(({ runbook }) => runbook !== inspection)))}
+    ${live(`${name}/runs`, runLinks(runs.filter(({ runbook }) => !isInspection(runbook))))}
     ${live(`${name}/state`, seen ? stateOf(card, seen) : html`<p>State unknown. The inventory lists ${Object.keys(members).join(', ')}.</p>`)}
     ${live(`${name}/time`, html`<p class="note" ${flag(isStale, html`data-stale="${check}"`)}>${when} ${isOutdated && html`<strong class="warn">A run has finished since then.</strong>`} ${isChecked && 'A check is running.'}</p>`)}
     <form class="actions" method="post" action="${check}">
-      ${kind === undefined && html`<button>Check now</button>`}
+      ${mayCheck && html`<button>Check now</button>`}
       <a href="${withClusterField('/runbooks', name)}">Runbooks</a>
       <a href="/runs?cluster=${encodeURIComponent(name)}">Past runs</a>
     </form>
@@ -98,12 +101,13 @@ function cardOf(card: Card, seen: ClusterCheck | undefined): Content {
 
 function stateOf(card: Card, { diagnosis, members, tolerance, backups, atMs }: ClusterCheck): Content {
   const leader = members.find(({ isLeader, reachable }) => isLeader && reachable)
+  const hasQuorum = card.cluster.kind === undefined
   const [tone, standing] =
     tolerance === undefined || tolerance < 0
-      ? ['bad', 'Too few healthy members for quorum.']
+      ? ['bad', `Too few healthy members${hasQuorum ? ' for quorum' : ''}.`]
       : [
           diagnosis.healthy ? 'good' : 'warn',
-          `${tolerance === 0 ? 'No' : tolerance} ${tolerance > 1 ? 'members' : 'member'} can fail without losing quorum.`,
+          `${tolerance === 0 ? 'No' : tolerance} ${tolerance > 1 ? 'members' : 'member'} can fail without ${hasQuorum ? 'losing quorum' : 'an outage'}.`,
         ]
   const { findings } = diagnosis
   const more = findings.length - mostFindings
@@ -111,7 +115,7 @@ function stateOf(card: Card, { diagnosis, members, tolerance, backups, atMs }: C
   const isNew = (cure: RemedyRun) => offered.size < offered.add(JSON.stringify(cure)).size
   return [
     html`<p class="lead state ${tone}">
-      ${diagnosis.healthy && 'Healthy. '}${leader ? `${leader.name} is the leader.` : 'No known leader.'}
+      ${diagnosis.healthy && 'Healthy. '}${leader ? `${leader.name} is the leader.` : hasQuorum && 'No known leader.'}
       ${standing}
     </p>`,
     membersHtml(members, atMs),
@@ -143,14 +147,14 @@ function findingOf(
 
 /** Starts an inspection. Requests in the same ten-second window share one run. */
 export async function checkCluster(
-  { connection, by, require }: Visit,
+  { connection, by, require, inventory }: Visit,
   cluster: string,
 ): Promise<SiteResponse> {
-  require('look', inspecting(cluster))
-  const inputs = { cluster, hash: false, backups: true }
+  const { runbooks, consoleInputs } = systemOf(own(inventory.clusters, cluster))
+  require('look', inspecting(cluster, runbooks.inspect))
   await startRun(connection, {
-    runbook: inspection,
-    inputs,
+    runbook: runbooks.inspect,
+    inputs: { cluster, ...consoleInputs },
     cluster,
     by,
     key: `console ${Math.floor(Date.now() / 10_000)}`,

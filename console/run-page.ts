@@ -7,31 +7,21 @@ import { describeRun, listRuns, type RunSnapshot } from '../client/run.ts'
 import { standingText } from '../dsl/inventory/member-status.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { decisionNames } from '../dsl/policy/decision-names.ts'
-import { identityText } from '../dsl/policy/person.ts'
-import { shownOfRun } from '../dsl/program/shown-steps.ts'
 import { elapsed } from '../dsl/util/duration.ts'
 import { defined } from '../dsl/util/json.ts'
 import { availabilityLines } from '../views/availability.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { recoveryHeadline } from '../views/recovery.ts'
-import { item, linesOf, textLines, title, toned } from '../views/run/lines.ts'
+import { item, linesOf, textLines, title } from '../views/run/lines.ts'
 import { resultLines } from '../views/run/outputs.ts'
-import {
-  phaseAppearances,
-  shareOf,
-  situationLines,
-  stateWords,
-  stepAppearances,
-  stepNotes,
-  withCluster,
-  reachText,
-} from '../views/run/run.ts'
+import { shareOf, stepAppearances, stepNotes } from '../views/run/run.ts'
 import { valueIn } from './fields.ts'
 import { redirect } from './login.ts'
 import { linesHtml, live, membersHtml, reloading } from './markup.ts'
 import { questionHtml } from './question.ts'
 import type { Visit } from './visit.ts'
-import { headlineLines, listedState } from '../views/run/headline.ts'
+import { listedState } from '../views/run/headline.ts'
+import { type RunLayout, runLayout } from '../views/run/layout.ts'
 
 /** The last known state of each run. A worker is queried again only when the run's history has grown. */
 const seen = new Map<string, RunSnapshot>()
@@ -43,15 +33,12 @@ export async function readRun({ connection }: Visit, id: string): Promise<RunSna
   return run
 }
 
-export const titleOf = ({ status, runbook, cluster, lock }: RunSnapshot): string =>
-  withCluster(status?.title ?? runbook, cluster ?? lock)
-
 /** A run's cluster is only known once a worker has loaded the run. */
 const isLoading = ({ open, status }: RunSnapshot): boolean => open && status?.run.hash === ''
 
 export async function livePage(visit: Visit, id: string): Promise<Page> {
   const run = await readRun(visit, id)
-  const { open, status, sight, link, phase = 'starting', startedMs, by = '' } = run
+  const { open, status, sight, link, startedMs, by = '' } = run
   const isUnloaded = (status?.run.hash ?? '') === '' && run.cluster === undefined
   if (!(isUnloaded && by === visit.by)) visit.require('look', chatTargetOf(run))
   if (isLoading(run))
@@ -60,25 +47,25 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
       reloading,
     ])
   const nowMs = Date.now()
-  const { tone } = phaseAppearances[phase]
+  const { headline, state, requester, reach, situation, silence, steps, ...layout } = runLayout(run)
   const part = open ? live : (_name: string, content: Content) => content
-  return page(titleOf(run), [
+  return page(layout.title, [
     html`<div role="status">
-      ${part('state', [linesHtml(headlineLines(run)), html`<p class="lead state ${tone}">${stateWords(run)}</p>`])}
+      ${part('state', [linesHtml(headline), html`<p class="lead state ${state.tone}">${state.word}</p>`])}
     </div>`,
     part('question', questionHtml(visit, run)),
-    part('result', [linesHtml(resultOf(run)), await startedBy(visit, run)]),
+    part('result', [linesHtml([...situation, ...silence, ...resultOf(run)]), await startedBy(visit, run)]),
     part(
       'members',
       open && sight && [html`<h2>${standingText(sight, nowMs)}</h2>`, membersHtml(sight.members, nowMs)],
     ),
-    part('steps', stepsHtml(run, nowMs)),
+    part('steps', stepsHtml(steps, run, nowMs)),
     part('controls', controlsOf(visit, run)),
     part(
       'time',
       html`<p class="note">
-        Started by ${identityText({ ...run, by })}; ${elapsed((run.endedMs ?? nowMs) - startedMs)}.
-        <code>${id}</code>${status?.reach && html`<br />${reachText(status.reach)}`}
+        Started by ${requester}; ${elapsed((run.endedMs ?? nowMs) - startedMs)}.
+        <code>${id}</code>${reach && html`<br />${reach}`}
       </p>`,
     ),
     html`<nav class="pages" aria-label="This run">
@@ -89,17 +76,8 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
   ])
 }
 
-const resultOf = ({ open, status, busy, ending, recovery, availability }: RunSnapshot) =>
+const resultOf = ({ open, ending, recovery, availability }: RunSnapshot) =>
   linesOf(
-    status && situationLines(status, open),
-    open &&
-      status === undefined &&
-      toned(
-        'warn',
-        busy
-          ? 'The worker is too busy to report steps.'
-          : 'No worker is responding for this run. It will continue once one does.',
-      ),
     recovery && title(recoveryHeadline(recovery)),
     ending && ending.phase !== 'done' && textLines(ending.message),
     resultLines(ending?.phase === 'done' ? ending.result.outputs : {}, recovery),
@@ -121,10 +99,11 @@ async function startedBy({ connection }: Visit, { id, thread, open }: RunSnapsho
 
 const mostSteps = 300
 
-function stepsHtml({ status, progress, open }: RunSnapshot, nowMs: number): Content {
-  const all = shownOfRun(status?.view.steps ?? [])
-  const here = all.findLastIndex((step) => step.status !== 'pending')
-  const working = open ? all.findLast((step) => step.status === 'running') : undefined
+function stepsHtml(
+  { all, current, finished, working, around }: RunLayout['steps'],
+  { progress }: RunSnapshot,
+  nowMs: number,
+): Content {
   const progressTexts = progress.map(({ text }) => text).filter(Boolean)
   const list = (steps: typeof all) =>
     html`<ol class="steps">
@@ -140,18 +119,13 @@ function stepsHtml({ status, progress, open }: RunSnapshot, nowMs: number): Cont
         return html`<li><span class="exact">${row}</span>${step === working && progress.map(barOf)}</li>`
       })}
     </ol>`
-  const current = all.filter((step) => ['running', 'asking', 'waiting', 'failed'].includes(step.status))
-  const from = Math.max(0, Math.min(here - mostSteps / 2, all.length - mostSteps))
   return (
     all.length > 0 && [
-      html`<h2>
-        Steps: ${all.filter((step) => step.status !== 'pending' && !current.includes(step)).length} of
-        ${all.length}
-      </h2>`,
+      html`<h2>Steps: ${finished.length} of ${all.length}</h2>`,
       list(current.slice(0, 30)),
       html`<details id="steps">
         <summary id="all-steps">All steps</summary>
-        ${list(all.slice(from, from + mostSteps))}
+        ${list(around(all, mostSteps).shown)}
       </details>`,
     ]
   )

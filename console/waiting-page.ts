@@ -8,9 +8,10 @@ import { consolePage } from '../views/pages/run-page.ts'
 import { withCluster } from '../views/run/run.ts'
 import { live } from './markup.ts'
 import { choicesFor, questionHtml } from './question.ts'
-import { readRun, titleOf } from './run-page.ts'
+import { readRun } from './run-page.ts'
 import type { Visit } from './visit.ts'
 import { listedState } from '../views/run/headline.ts'
+import { titleOf } from '../views/run/layout.ts'
 
 const [mostOpen, mostQuestions] = [500, 50]
 

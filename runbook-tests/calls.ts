@@ -42,7 +42,7 @@ export function contains(actual: unknown, expected: unknown): boolean {
 export const expectedText = ({ name, with: args }: ExpectedCall): string =>
   Object.keys(args).length === 0 ? name : `${name} ${flow(args)}`
 
-/** `service.stop { cluster: demo, host: host-1 }   at members[etcd-1]/stop` */
+/** `host.reboot { cluster: demo, host: host-1 }   at members[etcd-1]/reboot` */
 export const callText = ({ action, with: args, step, gate }: ActionCall): string =>
   `${gate ? 'gate ' : ''}${action} ${flow(args)}   at ${step}`
 

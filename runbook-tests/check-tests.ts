@@ -181,7 +181,7 @@ function checkCall(check: Check, node: YamlNode): void {
   const [only, ...others] = entriesOf(node)
   if (only === undefined || others.length > 0 || only.value.kind !== 'map') {
     const message = 'A call must be an action or step, optionally with a map of some of its arguments.'
-    return report(check, node.range, 'WRONG_VALUE', message, 'For example, "service.stop: { host: h2 }".')
+    return report(check, node.range, 'WRONG_VALUE', message, 'For example, "host.reboot: { host: h2 }".')
   }
   const action = calledAction(check, only.key, only.keyRange)
   if (action !== undefined) checkFields(check, only.value, action.input)

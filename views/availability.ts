@@ -98,3 +98,25 @@ const words = (code: string): string => code.replace(/[A-Z]/g, (letter) => ` ${l
 
 const milliseconds = (ms: number): string => (ms < 1000 ? `${Math.round(ms)} ms` : elapsed(ms))
 const number = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
+
+/**
+ * Counts the time before the first acknowledged request as downtime, which earlier releases did not do. In a recovery,
+ * that time is the outage.
+ */
+export function withOutage(measured: Availability): Availability {
+  const { sinceMs, untilMs, notMeasuredMs } = measured
+  const counted = (stats: RequestStats): RequestStats => {
+    const ms = (stats.firstMs ?? untilMs) - sinceMs - notMeasuredMs
+    if (stats.longestGapAtMs !== undefined && stats.longestGapAtMs < (stats.firstMs ?? untilMs)) return stats
+    if (ms <= Math.max(1000, stats.longestGapMs)) return stats
+    const { longestGapDuring: _during, ...others } = stats
+    return {
+      ...others,
+      longestGapMs: ms,
+      longestGapAtMs: sinceMs,
+      unavailableMs: stats.unavailableMs + ms,
+      failuresUncounted: true,
+    }
+  }
+  return { ...measured, writes: counted(measured.writes), reads: counted(measured.reads) }
+}

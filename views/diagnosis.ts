@@ -1,5 +1,6 @@
 import { canonicalText } from '../dsl/util/canonical.ts'
-import { mapValues, recordOf } from '../dsl/util/json.ts'
+import { mapValues, recordOf, own } from '../dsl/util/json.ts'
+import { declared, systems } from '../dsl/systems.ts'
 
 /** The result of inspecting a cluster once. */
 export interface Diagnosis {
@@ -16,7 +17,7 @@ export interface Diagnosis {
   readonly databases: readonly DatabaseUse[]
   /** 0 if unknown. */
   readonly revision: number
-  /** In the same order as the advice. Empty for non-etcd clusters. */
+  /** In the same order as the advice. */
   readonly findings: readonly DiagnosedFinding[]
 }
 
@@ -43,14 +44,17 @@ export interface DatabaseUse {
   readonly worth: boolean
 }
 
-/** Returns inputs that make a remedy ask before its first change, so that the proposal's approval carries over. */
-const askFirst = (runbook: unknown): RemedyRun['inputs'] =>
-  runbook === 'etcd-recover' || runbook === 'kubernetes-restore' ? { prepare: 'false' } : {}
+const askFirst = (runbook: unknown) =>
+  declared.map((plugin) => own(plugin.askFirst ?? {}, String(runbook))).find(Boolean)
+
+/** Returns the part of a diagnosis that has the members, their health and the failure tolerance. */
+export const statusIn = (output: unknown) =>
+  recordOf(systems.map(({ statusKey = '' }) => recordOf(output)[statusKey]).find(Boolean) ?? output)
 
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
 
 /**
- * Parses the output of `etcd.survey`, or of `cluster.inspect` for other cluster kinds. In a proposal, remedies ask for
+ * Parses the output of a system's diagnosis, or of `cluster.inspect` in older incidents. In a proposal, remedies ask for
  * approval before writing anything.
  */
 export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
@@ -61,8 +65,9 @@ export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
       inputs: { ...mapValues(recordOf(inputs), String), ...(isProposal && askFirst(runbook)) },
     }
   }
-  const { etcd, next, summary, advice, databases, findings, healthy, problems, members } = recordOf(output)
-  if (etcd === undefined) {
+  const { next, summary, advice, databases, findings, healthy, problems, members } = recordOf(output)
+  const status = statusIn(output)
+  if (status === output && next === undefined) {
     const all = listOf(members).map(recordOf)
     const line = `${all.filter((one) => one['healthy']).length} of ${all.length} members are known to be healthy.`
     return {
@@ -76,20 +81,18 @@ export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
     }
   }
   const { kind, text, runbook, host } = recordOf(next)
-  const isHealthy = recordOf(etcd)['healthy'] === true && kind === 'none'
+  const isHealthy = status['healthy'] === true && kind === 'none'
   const [first = '', ...later] = listOf(advice).map(String)
   return {
     healthy: isHealthy,
     summary: String(summary),
     state: canonicalText(
-      [kind, runbook, host, ...listOf(recordOf(etcd)['members']).map((one) => recordOf(one)['healthy'])].map(
-        String,
-      ),
+      [kind, runbook, host, ...listOf(status['members']).map((one) => recordOf(one)['healthy'])].map(String),
     ),
     // Omit the command for a remedy, because the remedy's plan is shown instead.
     advice: [kind === 'run' ? String(text) : first, ...later],
     ...(kind === 'run' && { cure: cureOf(next) }),
-    revision: Number(recordOf(etcd)['revision'] ?? 0),
+    revision: Number(status['revision'] ?? 0),
     findings: listOf(findings)
       .map(recordOf)
       .map(({ code, message, severity, remedy, alternatives }) => ({

@@ -241,7 +241,7 @@ function utc(ms: number): string {
   return Number.isNaN(date.getTime()) ? '?' : `${date.toISOString().slice(0, 19).replace('T', ' ')} UTC`
 }
 
-/** True if an `etcd.inspect` output shows quorum and no alarms. Earlier releases do not report `quorumLives`. */
+/** True if an inspection shows quorum and no alarms. Earlier releases do not report `quorumLives`. */
 export function acceptsWrites(output: unknown): boolean {
   const { quorumLives, leader, margin, alarms } = recordOf(output)
   const led = typeof leader === 'string' && leader !== '' && typeof margin === 'number' && margin >= 0

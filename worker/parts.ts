@@ -1,17 +1,17 @@
 import type { Client } from '@temporalio/client'
 import type { Action } from '../activities/engine/action/action.ts'
-import type { EtcdEnvironment } from '../activities/etcd/client/environment.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import type { UiPaths } from '../views/pages/run-page.ts'
 import type { Authority } from './admission/authority.ts'
 import type { Gate } from './admission/gate.ts'
 import type { Channels } from './notifications/channels.ts'
+import type { Environment } from '../activities/engine/action/environment.ts'
 
 /** The dependencies shared by a worker's activities and background tasks. */
 export interface WorkerParts {
   readonly client: Client
   readonly taskQueue: string
-  readonly environment: EtcdEnvironment
+  readonly environment: Environment
   /** Built-in and custom actions. */
   readonly catalogue: ReadonlyMap<string, Action>
   /** Throws `InputError` if the file of one of these actions has changed in a way that needs a restart. */

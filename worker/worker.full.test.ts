@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { noAfterSteps } from '../dsl/inventory/inventory.ts'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -21,6 +20,7 @@ import { createActivities } from './steps/activities.ts'
 import { workflowTime } from './settings/workflow-time.ts'
 import { unrecorded } from '../activities/engine/action/record.ts'
 import { sampled } from '../test/support/breadth.ts'
+import { noAfterSteps } from '../dsl/etcd/layout.ts'
 
 const root = resolve(__dirname, '..')
 const inventory = `inventory: 1

@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { leaderProblem, leadersIn, standingUnder } from '../../dsl/inventory/safety-rule.ts'
+import { leaderProblem, leadersIn, standingUnder, type SafetyRule } from '../../dsl/inventory/safety-rule.ts'
 import { type Json, recordOf } from '../../dsl/util/json.ts'
-import { type ActionContext, defineAction } from '../engine/action/action.ts'
+import { defineAction } from '../engine/action/action.ts'
+import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 
 const member = z.strictObject({
   name: z.string().describe('The name of the member'),
@@ -18,7 +19,7 @@ const member = z.strictObject({
   lag: z.int().describe('How many log entries the member is behind (etcd only)'),
 })
 
-const output = z.strictObject({
+export const clusterStanding = z.strictObject({
   healthy: z
     .boolean()
     .describe(
@@ -38,11 +39,12 @@ const output = z.strictObject({
 export const clusterInspect = defineAction({
   name: 'cluster.inspect',
   title: 'inspect all members',
-  doc: 'Queries the status of every member, for any kind of cluster. For etcd, etcd.inspect returns more detail. Changes nothing, so it can be used as a gate.',
+  doc: 'Queries the status of every member, for any kind of cluster. Changes nothing, so it can be used as a gate.',
   effect: 'read',
+  needs: ['api'],
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
-  output,
+  output: clusterStanding,
   example: { cluster: 'demo' },
   complete: (given) => {
     const { members } = given
@@ -50,15 +52,14 @@ export const clusterInspect = defineAction({
     const named = members.map((one: Json) => [String(recordOf(one)['name']), one] as const)
     return { byName: Object.fromEntries(named), ...given }
   },
-  run: ({ cluster }, context) => inspectMembers(cluster, context),
+  run: async ({ cluster }, context) => standingOf(await context.members(cluster), context.rule(cluster)),
 })
 
-export async function inspectMembers(
-  cluster: string,
-  context: ActionContext,
-): Promise<z.output<typeof output>> {
-  const members = (await context.members(cluster)).map(({ unreachableSinceMs: _since, ...rest }) => rest)
-  const rule = context.rule(cluster)
+export function standingOf(
+  seen: readonly MemberStatus[],
+  rule: SafetyRule,
+): z.output<typeof clusterStanding> {
+  const members = seen.map(({ unreachableSinceMs: _since, ...rest }) => rest)
   const ofLeaders = leaderProblem(rule, members)
   const problems = members.filter(({ healthy }) => !healthy).map(({ why }) => why)
   if (ofLeaders !== undefined) problems.push(ofLeaders)

@@ -19,6 +19,7 @@ export function actionFrom(own: CustomAction): Action {
   return {
     ...own.spec,
     example: {},
+    ofUser: true,
     names: namesIn(own),
     prepare: (raw) => prepared(own, inputsOf(own, asJson(raw))),
   }

@@ -1,10 +1,11 @@
 import { expect, test } from '@jest/globals'
-import { type Cluster, noAfterSteps } from '../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../dsl/inventory/safety-rule.ts'
 import { inspectMembers } from './cluster-inspect.ts'
 import { kindFrom, whyUsedByOtherCluster } from './custom-kind.ts'
 import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
+import { noAfterSteps } from '../../dsl/etcd/layout.ts'
 
 /** Builds members m1, m2, … on hosts h1, h2, … with the given serving states. */
 const members = (states: readonly MemberStatus['serves'][]): readonly MemberStatus[] =>

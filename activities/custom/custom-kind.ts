@@ -14,21 +14,24 @@ import { checkTwice } from './check-twice.ts'
 import { inventoryHash } from './inventory-hash.ts'
 import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
 import type { ClusterKind, Refusal } from '../engine/action/kind.ts'
+import { diagnoseKind, type MemberReport } from './kind-findings.ts'
 
 /** Builds a cluster kind from a user-defined file. The kind's safety rule covers the members in the inventory. */
-export function kindFrom(
-  { title, rule, ...names }: CustomKind,
-  actions: ReadonlyMap<string, Action>,
-): ClusterKind {
-  const [member, spare] = [actionNamed(actions, names.member), actionNamed(actions, names.spare)]
-  const membersOf = (context: ActionContext, cluster: Cluster): Promise<readonly MemberStatus[]> =>
+export function kindFrom(kind: CustomKind, actions: ReadonlyMap<string, Action>): ClusterKind {
+  const { title, rule } = kind
+  const [member, spare] = [actionNamed(actions, kind.member), actionNamed(actions, kind.spare)]
+  const reportsOf = (context: ActionContext, cluster: Cluster) =>
     Promise.all(
       Object.entries(cluster.members).map(([name, host]) =>
-        statusOf(context, member, name, { cluster: cluster.name, host }),
+        reportOf(context, member, name, { cluster: cluster.name, host }),
       ),
     )
+  const membersOf: ClusterKind['members'] = async (context, cluster) =>
+    (await reportsOf(context, cluster)).map(({ status }) => status)
   return {
     rule,
+    diagnose: async (context, cluster) =>
+      diagnoseKind(kind, cluster.name, await reportsOf(context, cluster), new Date().toISOString()),
     members: membersOf,
     async guardDisruption(context, disruption) {
       if (!('host' in disruption))
@@ -46,7 +49,7 @@ export function kindFrom(
         const seen = await membersOf(context, cluster)
         const listed = seen.find((each) => each.host === host)
         // A member that has just joined is still listed as a spare in the inventory.
-        const { serves } = listed ?? (await statusOf(context, member, title, place))
+        const { serves } = listed ?? (await reportOf(context, member, title, place)).status
         const matters = listed ? serves !== 'no' : serves === 'yes'
         return {
           what: `${listed?.name ?? title} on ${host} was not taken out of service`,
@@ -149,30 +152,32 @@ async function ownWord(
   return [{ guard: 'quorum', why: `${why}${hint}` }]
 }
 
-async function statusOf(
+async function reportOf(
   context: ActionContext,
   action: Action,
   name: string,
   place: Place,
-): Promise<MemberStatus> {
+): Promise<MemberReport> {
   const { host } = place
   const blank = { name, host, isLearner: false, lag: 0, healthy: false, isLeader: false, version: '' }
   try {
-    const { healthy, down, why, leader, version } = recordOf(await ask(context, action, place))
-    const reason = asText(asJson(why ?? '')) || 'it is not healthy'
-    return {
+    const { healthy, down, why, leader, version, finding } = recordOf(await ask(context, action, place))
+    const code = typeof finding === 'string' ? finding : ''
+    const message = `${name} on ${host}: ${asText(asJson(why ?? '')) || code || 'it is not healthy'}`
+    const status: MemberStatus = {
       ...blank,
       reachable: true,
       serves: healthy === true ? 'yes' : down === true ? 'no' : 'unknown',
       healthy: healthy === true,
-      why: healthy === true ? '' : `${name} on ${host}: ${reason}`,
+      why: healthy === true ? '' : message,
       isLeader: leader === true,
       version: asText(asJson(version ?? '')),
     }
+    return { status, code, message }
   } catch (error) {
     if (!(error instanceof Error) || context.signal.aborted) throw error
     const why = `Could not query ${name} on ${host}: ${error.message}`
-    return { ...blank, reachable: false, serves: 'unknown', why }
+    return { status: { ...blank, reachable: false, serves: 'unknown', why }, code: '', message: why }
   }
 }
 

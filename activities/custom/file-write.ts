@@ -29,6 +29,8 @@ export const fileWrite = defineAction({
   title: 'write a file',
   doc: 'Writes text to a file on a host, unless the file is already in the desired state. The file is replaced atomically. If the file is itself a mount point, as in a container, it is overwritten in place instead. The original is saved under `files/` in the work directory of the host, for file.restore. A plan shows the diff, but hides the existing lines if the file is not world-readable. The content is stored in the audit log, so it must not contain secrets.',
   effect: 'change',
+  needs: ['host'],
+  unattended: true,
   subject: ['host', 'path'],
   input: z.strictObject({
     ...place,
@@ -86,6 +88,8 @@ export const fileRestore = defineAction({
   title: 'restore a file',
   doc: 'Undoes file.write. Restores the content, mode and owner that the file had before this run first wrote it, or removes the file if the run created it. Does nothing if the run has not written the file. The replaced file is saved under `files/` in the work directory of the host.',
   effect: 'change',
+  needs: ['host'],
+  unattended: true,
   subject: ['host', 'path'],
   input: z.strictObject(place),
   output,

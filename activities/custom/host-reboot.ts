@@ -81,6 +81,7 @@ export const hostReboot = defineAction({
   title: 'reboot the host and wait until it is back',
   doc: 'Reboots a host and waits until it accepts SSH logins and reports a new boot ID. The host is rebooted only once, even if the worker fails during the step. If the host belongs to a cluster, only a run on that cluster can reboot the host. The guard first checks that the cluster maintains quorum without the member on that host. Services may still be starting afterwards, so add a gate.',
   effect: 'disrupt',
+  needs: ['host'],
   subject: ['host', 'cluster'],
   input: z.strictObject({
     host: z.string().describe('The host'),

@@ -5,6 +5,10 @@ import { guardQuorumLost } from './guard/quorum-lost.ts'
 import { readClusterSnapshot } from './inspect/fingerprint.ts'
 import { inspectCluster } from './inspect/inspect.ts'
 import type { Inspection } from './inspect/inspection.ts'
+import { observeWithHistory } from './survey/survey.ts'
+import { diagnose } from './rules/diagnose.ts'
+import { askingEachHostOnce } from './observe/observe.ts'
+import { sshLine } from './survey/ssh-line.ts'
 
 /** The built-in cluster kind. */
 export const etcdKind: ClusterKind = {
@@ -12,6 +16,14 @@ export const etcdKind: ClusterKind = {
   guardDataCopy,
   guardQuorumLost,
   snapshot: readClusterSnapshot,
+  async diagnose(context, cluster, hash) {
+    const seen = await observeWithHistory(
+      { cluster, context: askingEachHostOnce(context) },
+      { hash, setup: true },
+    )
+    const findings = diagnose(seen, (host, script) => sshLine(context.inventory, host, script))
+    return { members: membersIn(seen.etcd) ?? [], findings, unknown: seen.unknown }
+  },
   async members(context, cluster) {
     const etcd = context.cluster(cluster.name)
     const asked = { hash: false, signal: context.signal }

@@ -156,13 +156,7 @@ export function editPreconditions<Input extends OfCluster>(
       requires: 'The change is consistent with the inventory and can be applied to its source text.',
       inputs,
       onAnyHost: true,
-      establishedBy: [
-        'inventory.add',
-        'inventory.remove',
-        'inventory.move',
-        'inventory.return',
-        'etcd.bootstrap.register',
-      ],
+      establishedBy: ['inventory.add', 'inventory.remove', 'inventory.move', 'inventory.return'],
       check: async (input, context) => {
         const planned = await plannedTexts(edit, input, context)
         return 'why' in planned ? no(planned.why) : yes

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { addMember, removeMember, returnHost } from '../../dsl/inventory/change-members.ts'
-import { setScheme } from '../etcd/reconfigure/set-scheme.ts'
 import { defineAction } from '../engine/action/action.ts'
 import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
 
@@ -29,20 +28,13 @@ const returning: InventoryEdit<Parameters<typeof returnHost>[1]> = {
   change: returnHost,
 }
 
-const newScheme: InventoryEdit<Parameters<typeof setScheme>[1]> = {
-  fact: ({ scheme }) => `its scheme is ${scheme}`,
-  change: setScheme,
-  parts: ({ clusters, hosts, defaults }, _, { name, members, spares }) => ({
-    writes: [clusters[name], ...[...Object.values(members), ...spares].map((host) => hosts[host])],
-    reads: [defaults],
-  }),
-}
-
 export const inventoryAdd = defineAction({
   name: 'inventory.add',
   title: 'add a member to the inventory',
   doc: 'Adds a member to a cluster in the inventory file and removes its host from the spares. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the member is already in the inventory.',
   effect: 'change',
+  needs: [],
+  names: { member: 'newMember' },
   subject: ['member', 'host'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
@@ -58,8 +50,9 @@ export const inventoryAdd = defineAction({
 export const inventoryRemove = defineAction({
   name: 'inventory.remove',
   title: 'remove a member from the inventory',
-  doc: 'Removes a member from a cluster in the inventory file. The host of the member either becomes a spare or is listed under leftOut. A host under leftOut is fenced when it comes back (etcd-fence-returned). Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the member is not in the inventory.',
+  doc: 'Removes a member from a cluster in the inventory file. The host of the member either becomes a spare or is listed under leftOut. A host under leftOut must be fenced when it comes back. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the member is not in the inventory.',
   effect: 'change',
+  needs: [],
   subject: ['member', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
@@ -88,6 +81,7 @@ export const inventoryReturn = defineAction({
   title: 'mark a host as returned',
   doc: 'Moves a host from leftOut to the spares of its cluster in the inventory file. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the host is not listed under leftOut.',
   effect: 'change',
+  needs: [],
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
@@ -97,20 +91,4 @@ export const inventoryReturn = defineAction({
   example: { cluster: 'demo', host: 'host-2' },
   preconditions: editPreconditions(returning, ['cluster', 'host']),
   run: (input, context) => editInventory(returning, input, context),
-})
-
-export const inventoryScheme = defineAction({
-  name: 'inventory.scheme',
-  title: 'update the URL scheme in the inventory',
-  doc: 'Sets the scheme of a cluster in the inventory file to https (TLS) or http. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the cluster already has that scheme.',
-  effect: 'change',
-  subject: ['scheme', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    scheme: z.enum(['http', 'https']).describe('The scheme of client and peer URLs'),
-  }),
-  output: editedInventory,
-  example: { cluster: 'demo', scheme: 'https' },
-  preconditions: editPreconditions(newScheme, ['cluster', 'scheme']),
-  run: (input, context) => editInventory(newScheme, input, context),
 })

@@ -15,6 +15,8 @@ export const inventoryMove = defineAction({
   title: "update the member's host in the inventory",
   doc: 'Moves a member to another host in the inventory file and makes its previous host a spare. Leaves the rest of the file unchanged and saves a copy of the previous file. Does nothing if the inventory already lists the member on that host.',
   effect: 'change',
+  needs: [],
+  names: { member: 'member' },
   subject: ['member', 'host'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

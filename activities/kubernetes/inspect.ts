@@ -17,6 +17,7 @@ export const kubernetesInspect = defineAction({
   title: 'inspect the control plane',
   doc: 'Finds the API servers, controller managers and schedulers that kubelets run from manifests. Checks the hosts of the cluster and the hosts listed under after.kubeApiserver. Reports which components are running, which were stopped by a run, and which API servers are ready. Queries each API server from its own host, using the certificate that kubeadm installed there. Changes nothing.',
   effect: 'read',
+  needs: ['host'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: clusterInput,

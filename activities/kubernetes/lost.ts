@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { clientUrl, type Cluster } from '../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { prepareEtcdctl, loginReadable } from '../etcd/backup/etcdctl-access.ts'
 import { lineOf } from '../etcd/backup/snapshot-script.ts'
@@ -25,6 +25,7 @@ import {
 import { shellScript } from '../common/shell-script.ts'
 import { problemsOf } from '../common/problems.ts'
 import { type EtcdHost, etcdHost } from '../etcd/host/etcd-host.ts'
+import { clientUrl } from '../../dsl/etcd/layout.ts'
 
 const mostKeys = 5000
 const limitMs = 60 * 60_000
@@ -34,6 +35,7 @@ export const kubernetesLost = defineAction({
   title: 'find the objects lost in a restore',
   doc: `Inspects the data that this run moved aside and lists the Kubernetes objects that were written after a given revision. Also lists the objects that were deleted after that revision and have therefore reappeared in the restored cluster. Starts a temporary etcd on the host with the newest data. That etcd listens on loopback and uses a copy of the data, which is removed afterwards. Reads at most ${mostKeys} keys, and lists at most ${maxObjectsPerKind} objects per kind and ${maxObjects} in total. Ignores events and leases.`,
   effect: 'change',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The restored cluster'),

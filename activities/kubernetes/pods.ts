@@ -20,6 +20,7 @@ export const kubernetesPods = defineAction({
   title: 'list running pods',
   doc: `Lists up to ${maxPods} pods running on the hosts of a cluster. Queries the hosts directly, so no API server is needed. Omits static pods, which the kubelet runs from manifests. Changes nothing.`,
   effect: 'read',
+  needs: ['host'],
   subject: ['cluster'],
   input: z.strictObject({ cluster: clusterInput }),
   output: z.strictObject({
@@ -62,6 +63,7 @@ export const kubernetesUnknownPods = defineAction({
   title: 'find pods unknown to the cluster',
   doc: 'Looks up each of the given pods on an API server and returns the pods that were not found. After a restore, these are the pods that were created after the snapshot. Also returns the nodes whose pods are not in the list. Removes nothing.',
   effect: 'read',
+  needs: ['host'],
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: clusterInput,

@@ -1,8 +1,7 @@
-import type { Availability, RequestStats } from '../../views/availability.ts'
+import type { Availability } from '../../views/availability.ts'
 import { type Recovery, type RecoverySource, ledUntil, acceptsWrites } from '../../views/recovery.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
-import { momentOf } from '../report/attempts.ts'
 import {
   backupsShape,
   type LostSurvey,
@@ -44,9 +43,8 @@ export class RecoveryCollector {
   /** The number of attempts to install the data from `#source`, excluding attempts known to have had no effect. */
   #placed = 0
 
-  add(event: AuditEvent): void {
+  add(event: AuditEvent, atMs: number): void {
     const { action = '', step = '' } = event
-    const atMs = momentOf(event)
     if ('writableAt' in event.data) this.#writable(Date.parse(event.data.writableAt ?? ''))
     if (action === 'survivor.force' || action === 'etcd.restore')
       this.#placed += attemptCounts[event.name] ?? 0
@@ -261,28 +259,6 @@ function objectsIn({ objects, more, revived, moreRevived, why }: Fields): Recove
     revived: count(revived, moreRevived),
     why: [typeof why === 'string' ? why : '', unseen].filter(Boolean).join(' '),
   }
-}
-
-/**
- * Counts the time before the first acknowledged request as downtime, which earlier releases did not do. In a recovery,
- * that time is the outage.
- */
-export function withOutage(measured: Availability): Availability {
-  const { sinceMs, untilMs, notMeasuredMs } = measured
-  const counted = (stats: RequestStats): RequestStats => {
-    const ms = (stats.firstMs ?? untilMs) - sinceMs - notMeasuredMs
-    if (stats.longestGapAtMs !== undefined && stats.longestGapAtMs < (stats.firstMs ?? untilMs)) return stats
-    if (ms <= Math.max(1000, stats.longestGapMs)) return stats
-    const { longestGapDuring: _during, ...others } = stats
-    return {
-      ...others,
-      longestGapMs: ms,
-      longestGapAtMs: sinceMs,
-      unavailableMs: stats.unavailableMs + ms,
-      failuresUncounted: true,
-    }
-  }
-  return { ...measured, writes: counted(measured.writes), reads: counted(measured.reads) }
 }
 
 const stopsCluster = (action: string): boolean =>

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { RecoverySource } from '../../views/recovery.ts'
-import type { MemberState } from '../report/model.ts'
+import type { MemberState } from '../record/reader.ts'
 
 const text = z.string().catch('')
 const whole = z.number().catch(0)

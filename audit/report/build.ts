@@ -1,4 +1,4 @@
-import { availabilityIn } from '../../views/availability.ts'
+import { availabilityIn, withOutage } from '../../views/availability.ts'
 import type { Recovery } from '../../views/recovery.ts'
 import type { AuditEvent, DecisionChecked } from '../record/event.ts'
 import type { Store, Verification } from '../record/store.ts'
@@ -10,8 +10,8 @@ import { clusterCollector, nowText } from './cluster.ts'
 import { incidentCollector } from './incident.ts'
 import type { Bypassed, Call, GuardReport, Repeated, Report, StepReport, Try, Unfinished } from './model.ts'
 import { peopleCollector } from './people.ts'
-import { RecoveryCollector, withOutage } from '../etcd/recovery.ts'
 import { troublesOf } from './troubles.ts'
+import { readers } from '../plugins.ts'
 
 /** The limits for human-readable reports. The JSON report is unlimited. */
 export const readable: Limits = { steps: 2000, calls: 5000 }
@@ -46,7 +46,7 @@ export function reportBuilder(limits: Limits = everything) {
   const attempts = attemptsCollector(limits)
   const people = peopleCollector()
   const cluster = clusterCollector()
-  const recovering = new RecoveryCollector()
+  const recovering = readers.flatMap((reader) => reader.collectRecovery?.() ?? [])
   const incident = incidentCollector()
   const guards: GuardReport[] = []
   const checked: DecisionChecked[] = []
@@ -63,7 +63,7 @@ export function reportBuilder(limits: Limits = everything) {
     facts.lastMs = Math.max(facts.lastMs, atMs)
     Object.assign(facts.latest, { [event.name]: event.data })
     attempts.add(event)
-    recovering.add(event)
+    for (const one of recovering) one.add(event, momentOf(event))
     incident.add(event)
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the collectors above have the rest
     switch (event.name) {
@@ -124,7 +124,7 @@ export function reportBuilder(limits: Limits = everything) {
       const recovery =
         incomplete || ended?.outcome === 'planned'
           ? undefined
-          : recovering.recovery(nowText(change), measured)
+          : recovering.map((one) => one.recovery(nowText(change), measured)).find(Boolean)
       return {
         v: 1,
         answer: answerOf(facts, all, recovery && measured ? withOutage(measured) : measured, {

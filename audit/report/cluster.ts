@@ -2,12 +2,15 @@ import { type ClusterModel, differencesOf, type MemberDifference } from '../../d
 import { type MemberStatus, membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { recordOf } from '../../dsl/util/json.ts'
-import type { ClusterChange, ObservedCluster, MarginPoint, MemberState, InStep } from './model.ts'
-import { lostSurveyIn, surveyedMembers } from '../etcd/survey.ts'
+import type { ClusterChange, ObservedCluster, MarginPoint, InStep } from './model.ts'
 import { counted, moment } from './times.ts'
+import type { MemberState } from '../record/reader.ts'
+import { readers } from '../plugins.ts'
+import { systems } from '../../dsl/systems.ts'
+import { statusIn } from '../../views/diagnosis.ts'
 
 /**
- * Tracks the cluster's state from action outputs: surveys, and any output with the shape that `etcd.inspect` returns.
+ * Tracks the cluster's state from action outputs: surveys, and any output with the shape that `cluster.inspect` returns.
  */
 export function clusterCollector() {
   const margin: MarginPoint[] = []
@@ -27,16 +30,20 @@ export function clusterCollector() {
       after && { before, after, differences: changesOf(before, after), changesBefore, changesAfter },
     /** Counts an action that may change the membership or whether members are serving. */
     begun(action: string, effect: string): void {
-      if (effect === 'disrupt' || effect === 'destroy' || /^(service\.start|etcd\.member\.)/.test(action))
+      if (
+        effect === 'disrupt' ||
+        effect === 'destroy' ||
+        readers.some((one) => one.changesMembers?.test(action))
+      )
         changesAfter += effect === 'read' ? 0 : 1
     },
     done(action: string | undefined, output: Json, seen: InStep): void {
-      const { problems } = recordOf(output)
-      // The cluster regained quorum without the run, so the last inspection is out of date.
-      if (action === 'recover.recheck' && Array.isArray(problems) && problems.length > 0) changesAfter += 1
-      const survey = lostSurveyIn(action, output)
-      const inspection = action === 'etcd.survey' ? recordOf(output)['etcd'] : output
-      const members = survey ? surveyedMembers(survey) : membersIn(inspection)?.map(memberState)
+      if (readers.some((one) => one.showsChange?.(action, recordOf(output)))) changesAfter += 1
+      const survey = readers.map((one) => one.membersWithoutQuorum?.(action, output)).find(Boolean)
+      const inspection = systems.some(({ actions }) => actions.diagnosis === action)
+        ? statusIn(output)
+        : output
+      const members = survey ?? membersIn(inspection)?.map(memberState)
       const found = survey && members ? withoutQuorum(members.length) : marginIn(inspection)
       // A check in which no member responded is inconclusive (the worker may be overloaded), so keep the previous
       // result.

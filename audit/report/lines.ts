@@ -1,6 +1,7 @@
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { isJsonMap, type Json } from '../../dsl/util/json.ts'
-import type { Call, MemberState } from './model.ts'
+import type { Call } from './model.ts'
+import type { MemberState } from '../record/reader.ts'
 
 /** Formats parts of a report as single lines of text, for use in every output format. */
 

@@ -4,6 +4,7 @@ import type { RunRow } from '../record/store.ts'
 import type { VerifyOptions } from '../verify/verify.ts'
 import { verifyRun } from '../verify/verify-one.ts'
 import { readRecovery } from './build.ts'
+import { readers } from '../plugins.ts'
 
 /** A run in a list, with additional details that require reading its events. */
 export interface ListedRun extends RunRow {
@@ -17,11 +18,8 @@ export interface ListedRun extends RunRow {
 /** The maximum number of events to verify for one list or page. More would take too long. */
 export const maxEventsVerifiedAtOnce = 20_000
 
-/** Earlier releases do not set `recovers` in `run.began`, so their recoveries are recognised by runbook name. */
-const releasedRecoveries = /^(etcd-recover|etcd-restore-|kubernetes-restore)/
-
 export const mayRecover = ({ began }: RunRow): boolean =>
-  began?.recovers === true || releasedRecoveries.test(began?.runbook ?? '')
+  began?.recovers === true || readers.some((one) => one.releasedRecoveries?.test(began?.runbook ?? ''))
 
 /** Verifies the runs in list order, up to the event limit, and reads the metrics of recoveries. Throws `StoreError`. */
 export async function examineRuns(

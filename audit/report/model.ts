@@ -7,6 +7,7 @@ import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, Output, RunAdmitted, RunBegan, RunOutcome } from '../record/event.ts'
 import type { Verification } from '../record/store.ts'
 import type { Incomplete } from '../verify/missing-steps.ts'
+import type { MemberState } from '../record/reader.ts'
 
 /**
  * A report as plain JSON, built only from a run's events. Times are in milliseconds since the Unix epoch, according to
@@ -232,20 +233,6 @@ export interface MarginPoint extends InStep {
   readonly voters: number
   readonly quorum: number
   readonly margin: number
-}
-
-export interface MemberState {
-  readonly name: string
-  readonly host: string
-  readonly version: string
-  readonly learner: boolean
-  readonly leads: boolean
-  /** The member is known to be serving clients. */
-  readonly serves: boolean
-  /** The member did not respond, so it may or may not be serving. */
-  readonly unknown?: boolean
-  readonly healthy: boolean
-  readonly why: string
 }
 
 export interface ObservedCluster extends InStep {

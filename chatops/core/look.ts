@@ -1,7 +1,6 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { listRuns, type RunSummary } from '../../client/run.ts'
 import { chatTargetOf } from '../../dsl/policy/chat-policy.ts'
-import { inspection } from '../../dsl/policy/permit.ts'
 import { elapsed, momentText } from '../../dsl/util/duration.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
@@ -19,6 +18,7 @@ import { code, item, type Line, linesOf, strong, text, title } from '../../views
 import { detailsMessage } from '../message/question-message.ts'
 import { own } from '../../dsl/util/json.ts'
 import { listedState } from '../../views/run/headline.ts'
+import { systemOf } from '../../dsl/systems.ts'
 
 const MOST_RUNS = 15
 
@@ -64,13 +64,14 @@ export async function showDetails(caller: Caller, named: string | undefined): Pr
   for (const [at, page] of pages.entries()) await reply(caller, page, at === 0 ? 'reply' : `reply/${at + 1}`)
 }
 
-/** Shows a cluster's status by running `etcd-inspect`. */
+/** Shows a cluster's status by running the inspection of its kind. */
 export async function showStatus(caller: Caller, named: string | undefined): Promise<void> {
   const { event, operator, account } = caller
-  const clusters = Object.keys((await caller.files.inventory())?.clusters ?? {})
+  const all = (await caller.files.inventory())?.clusters ?? {}
+  const clusters = Object.keys(all)
   const whyNot = await readPermissions(caller)
   const targetOn = (name?: string) => ({
-    runbook: inspection,
+    runbook: systemOf(own(all, name ?? '')).runbooks.inspect,
     clusters: name === undefined ? undefined : [name],
   })
   const visible = clusters.filter((name) => whyNot(operator, 'look', targetOn(name)) === undefined)
@@ -84,7 +85,14 @@ export async function showStatus(caller: Caller, named: string | undefined): Pro
   }
   const inputs = { cluster }
   await startAndFollow(caller, {
-    request: { kind: 'run', runbook: inspection, inputs, by: operator, account, place: event.place },
+    request: {
+      kind: 'run',
+      runbook: targetOn(cluster).runbook,
+      inputs,
+      by: operator,
+      account,
+      place: event.place,
+    },
     key: event.id,
     status: await reply(caller, `⏳ Inspecting ${cluster} …`, 'status'),
   })

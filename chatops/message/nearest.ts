@@ -2,6 +2,7 @@ import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { own } from '../../dsl/util/json.ts'
+import { builtInKinds } from '../../dsl/systems.ts'
 
 /** Finds the runbook that best matches a sentence, such as "move etcd-1 to h4". */
 
@@ -33,7 +34,7 @@ function stemsOf(text: string): ReadonlySet<string> {
   return new Set(words.map((word) => (own(synonyms, word) ?? word).replace(/(ing|ed|es|e|s|y)$/, '')))
 }
 
-const fillers = new Set(['etcd', 'the', 'and', 'cluster', 'please'])
+const fillers = new Set([...builtInKinds, 'the', 'and', 'cluster', 'please'])
 
 /**
  * Returns a command to copy, with `…` for inputs that the sentence does not specify, or undefined if no runbook name

@@ -2,7 +2,6 @@ import { identityText } from '../../dsl/policy/person.ts'
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import type { ActionProgress, RunSnapshot } from '../../client/run.ts'
 import { asText } from '../../dsl/expression/expression.ts'
-import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { availabilityLines } from '../../views/availability.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { standingInOneLine } from '../../dsl/inventory/member-status.ts'
@@ -20,35 +19,32 @@ import {
   textLines,
   title,
 } from '../../views/run/lines.ts'
-import {
-  stateWords,
-  phaseAppearances,
-  shareOf,
-  situationLines,
-  stepAppearances,
-  stepNotes,
-  withCluster,
-} from '../../views/run/run.ts'
+import { stateWords, shareOf, stepAppearances, stepNotes } from '../../views/run/run.ts'
 import { resultLines } from '../../views/run/outputs.ts'
 import { countOf } from '../../dsl/util/text.ts'
-import { downLines, headlineLines } from '../../views/run/headline.ts'
+import { downLines } from '../../views/run/headline.ts'
+import { type RunLayout, runLayout, titleOf } from '../../views/run/layout.ts'
 
 /** Renders a run's status. It has no live timer, so the message only needs editing when something changes. */
 export function runMessage(run: RunSnapshot): Message {
-  const { phase = 'starting', startedMs, endedMs, by, open, sight } = run
+  const { startedMs, endedMs, open, sight } = run
+  const { headline, state, requester, steps, ...layout } = runLayout(run)
   const time =
     endedMs === undefined
       ? `started at ${clock(run.status?.startedMs ?? startedMs)}`
       : elapsed(endedMs - startedMs)
   return {
     lines: linesOf(
-      headlineLines(run),
+      headline,
       title(
-        `${phaseAppearances[phase].sign} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${identityText({ ...run, by })}` : ''}`,
+        `${state.sign} ${layout.title}: ${state.word}, ${time}${requester && `, requested by ${requester}`}`,
       ),
-      stepLines(run),
+      stepLines(steps, run),
       open && sight !== undefined && sight.members.length > 0 && text(standingText(sight)),
-      waitLines(run),
+      layout.situation,
+      layout.isPaused && text('Say "resume" to continue.'),
+      // A busy worker comes and goes, and each change would edit the message.
+      !run.busy && layout.silence,
       text(...linkSpans(run)),
     ),
   }
@@ -119,21 +115,15 @@ function incidentEnd(
   }
 }
 
-const titleOf = ({ status, runbook, cluster, lock }: RunSnapshot): string =>
-  withCluster(status?.title ?? runbook, cluster ?? lock)
-
 const FINISHED_STEPS_SHOWN = 2
 
 /** Lists the current steps and the most recently finished ones, with counts for the other steps. */
-function stepLines({ status, progress: [progress], open }: RunSnapshot): readonly Line[] {
-  const steps = shownOfRun(status?.view.steps ?? [])
-  const current = steps.filter(
-    (step) => step.folded !== undefined || ['running', 'waiting', 'asking', 'failed'].includes(step.status),
-  )
-  const pending = steps.filter((step) => step.status === 'pending' && !current.includes(step)).length
-  const finished = steps.filter((step) => step.status !== 'pending' && !current.includes(step))
+function stepLines(
+  { all, current, finished, working }: RunLayout['steps'],
+  { progress: [progress], open }: RunSnapshot,
+): readonly Line[] {
+  const pending = all.length - current.length - finished.length
   const earlier = finished.length - FINISHED_STEPS_SHOWN
-  const working = open ? current.findLast((step) => step.status === 'running') : undefined
   return linesOf(
     earlier > 0 && text(`✔ ${countOf(earlier, 'earlier step')}`),
     finished.slice(-FINISHED_STEPS_SHOWN).map((step) => stepLine(step)),
@@ -160,14 +150,6 @@ function progressText(progress: ActionProgress): string {
   ]
     .filter(Boolean)
     .join(', ')
-}
-
-function waitLines({ status, phase, busy, open }: RunSnapshot): readonly Line[] {
-  if (status !== undefined)
-    return linesOf(situationLines(status, open), open && status.paused && text('Say "resume" to continue.'))
-  return phase === 'done' || busy || !open
-    ? []
-    : [text('No worker is responding for this run. It will continue when one is available.')]
 }
 
 const linkSpans = ({ id, link, consoleLink }: RunSnapshot): readonly Span[] => [

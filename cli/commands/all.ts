@@ -2,7 +2,6 @@ import { resolveCommand, type ResolvedCommand } from '../command.ts'
 import { actions } from './actions.ts'
 import { alerts } from './alerts.ts'
 import { auditCommands } from './audit/all.ts'
-import { backups } from '../etcd/backups.ts'
 import { chatopsCommands } from './chatops/all.ts'
 import { cancel, decisions } from './decisions.ts'
 import { completionCommand } from './completion.ts'
@@ -13,7 +12,6 @@ import { fleet } from './fleet.ts'
 import { helpCommand } from './help.ts'
 import { inventoryDiff, inventoryForget } from './inventory-changes.ts'
 import { inventoryCheck } from './inventory-check.ts'
-import { inventoryDiscover } from '../etcd/inventory-discover.ts'
 import { labHosts } from './lab/hosts.ts'
 import { link } from './link.ts'
 import { key } from './key.ts'
@@ -33,6 +31,7 @@ import { test } from './test.ts'
 import { version } from './version.ts'
 import { worker } from './worker.ts'
 import { serve } from './serve.ts'
+import { cliPlugins } from '../plugins.ts'
 
 /** All commands, in the order that `quorate help all` lists them. */
 export const commands: readonly ResolvedCommand[] = [
@@ -64,8 +63,7 @@ export const commands: readonly ResolvedCommand[] = [
   alerts,
   ...auditCommands.map((command) => orLocal('lists', command)),
   orLocal('continues', cancel),
-  backups,
-  inventoryDiscover,
+  ...Object.values(cliPlugins).flatMap((plugin) => plugin.commands ?? []),
   inventoryCheck,
   orLocal('lists', inventoryDiff),
   orLocal('lists', inventoryForget, 'continues'),

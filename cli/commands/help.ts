@@ -1,6 +1,7 @@
 import { hanging } from '../view/terminal.ts'
 import { type Command, commonFlags, type FlagSpec, type ResolvedCommand, unknownName } from '../command.ts'
 import { capitalized } from '../../dsl/util/text.ts'
+import { systemOf } from '../../dsl/systems.ts'
 
 /** `all` returns all commands. It is a function, because the list contains `help` itself. */
 export function helpCommand(all: () => readonly ResolvedCommand[]): Command {
@@ -99,7 +100,7 @@ function overview(commands: readonly ResolvedCommand[]): string {
     '',
     ...Object.entries(groups).map(([title, words]) => `  ${title.padEnd(11)}${words.map(wordOf).join(', ')}`),
     '',
-    'Troubleshooting? Start with: quorate run etcd-inspect --cluster NAME',
+    `Troubleshooting? Start with: quorate run ${systemOf().runbooks.inspect} --cluster NAME`,
     '',
     'Use `quorate help COMMAND` for details or `quorate help all` for a full list.',
     'All commands accept --json. RUN is a full or partial ID, and can be omitted if',

@@ -36,27 +36,25 @@ there are differences, and with code 2 if the file is invalid.`,
       const pending = seen.pending.filter(({ cluster }) => clusters.includes(cluster))
       await reportDoubts({ ...seen.current, pending }, terminal, { onlyContradicted: true })
     }
-    const isEtcd = (name: string) => inventory.clusters[name]?.kind === undefined
     const { checkOwnKind } = await import('../../activities/custom/check-kind.ts')
-    const { createEnvironment } = await import('../../activities/environment.ts')
-    const { checkInventory } = await import('../../activities/etcd/survey/check-inventory.ts')
-    const { describeRoutes, findRoutes } = await import('../../activities/etcd/check/routes.ts')
+    const { createEnvironment, pluginOf } = await import('../../activities/environment.ts')
     const { unrecorded } = await import('../../activities/engine/action/record.ts')
     const { withRedaction } = await import('../../activities/common/redact/leaving.ts')
+    const checkOf = (name: string) => pluginOf(inventory.clusters[name])?.checkInventory
     const actionEnvironment = createEnvironment({
       loadInventory: () => Promise.resolve(inventory),
       record: unrecorded,
-      ...(!clusters.every(isEtcd) && { kinds: await loadKinds(environment) }),
+      ...(!clusters.every(checkOf) && { kinds: await loadKinds(environment) }),
     })
     return closeAfter(actionEnvironment, async () => {
-      const check = (name: string) => (isEtcd(name) ? checkInventory : checkOwnKind)(actionEnvironment, name)
-      const differences = (await withRedaction(() => Promise.all(clusters.map(check)))).flat()
-      const routesOf = (name: string) => findRoutes(actionEnvironment, name)
-      const routes = (await Promise.all(clusters.filter(isEtcd).map(routesOf))).flat()
+      const check = (name: string) => (checkOf(name) ?? checkOwnKind)(actionEnvironment, name)
+      const checked = await withRedaction(() => Promise.all(clusters.map(check)))
+      const differences = checked.flatMap((one) => one.differences)
+      const routes = checked.flatMap((one) => one.routes ?? [])
       if (flags.on('json'))
         terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes, keptChanges }, null, 2))
       else {
-        for (const line of describeRoutes(routes)) terminal.out(line)
+        for (const line of checked.flatMap(({ notes = [] }) => notes)) terminal.out(line)
         if (differences.length === 0) terminal.out(`${clusters.join(', ')}: no differences from ${file}.`)
         for (const { where, expected, seen: found, hint } of differences) {
           const text = `${where}: expected ${expected}; ${hint === '' ? found : `${found.replace(/\.$/, '')}. ${hint}`}`

@@ -1,20 +1,23 @@
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import type { z } from 'zod'
 import { alignedLines } from '../../dsl/util/text.ts'
 import { type Command, UsageError } from '../command.ts'
-import type { z } from 'zod'
 import { listed } from '../../dsl/util/near.ts'
 import { newActionFiles } from '../files/new-action.ts'
 import { actionSubject, newKindFiles } from '../files/new-kind.ts'
-import { newRunbookFiles } from '../etcd/new-runbook.ts'
 import { createFile, makeDirectory } from '../../disk/durable.ts'
+import { cliPlugins } from '../plugins.ts'
+import { defaultKind } from '../../dsl/systems.ts'
+import { own } from '../../dsl/util/json.ts'
 
 export const newCommand: Command = {
   name: 'new',
   usage: '[action|kind] NAME [--title TEXT] [--out DIR]',
   summary: 'generate a starter runbook, action or kind, with a test',
   details: `Writes NAME.yaml and NAME.test.yaml. With "action", writes an action, a runbook that uses it, and a test.
-With "kind", writes a cluster kind, its actions for the systemd unit NAME, a rolling restart runbook and a test.
+With "kind", writes a cluster kind, its actions for the systemd unit NAME, a finding with its remedy, a rolling restart,
+tests and an alert rule.
 Existing files are never overwritten.`,
   flags: {
     title: { value: 'TEXT', help: 'a one-line title for the runbook' },
@@ -51,7 +54,7 @@ Existing files are never overwritten.`,
 async function runbookFiles(name: string, title = 'Restart one follower') {
   const { runbookSchema } = await import('../../dsl/compile/runbook-schema.ts')
   refuseName('a runbook', name, runbookSchema.shape.name)
-  return newRunbookFiles(name, title)
+  return own(cliPlugins, defaultKind)?.starter?.(name, title) ?? []
 }
 
 async function actionFiles(name: string) {

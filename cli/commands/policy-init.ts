@@ -4,6 +4,7 @@ import { personOf } from '../../dsl/policy/person.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { createFile, makeDirectory } from '../../disk/durable.ts'
+import { systemOf } from '../../dsl/systems.ts'
 
 export const policyInit: Command = {
   name: 'policy init',
@@ -87,10 +88,11 @@ const list = (names: readonly string[]): string => `[${names.map((name) => JSON.
 
 function starterPolicy({ operators, backups, emergency }: Team, signers: readonly string[]): string {
   const withAny = (names: readonly string[], text: string): string => (names.length > 0 ? text : '')
+  const { backup, inspect, drill } = systemOf().runbooks
   const backupRule = `  - name: the backup team takes backups
     roles: backup-team
     may: [look, run]
-    runbooks: [etcd-backup, etcd-inspect]
+    runbooks: [${backup}, ${inspect}]
     # clusters: [team=a]
 `
   return `# Controls who can start runs and make decisions. See docs/how-to/permissions.md. Test it with \`quorate policy check\`.
@@ -104,7 +106,7 @@ allow:
 ${withAny(backups, backupRule)}  - name: automatic backups
     standing: [schedule, continuous-backup]
     may: run
-    runbooks: [etcd-backup, etcd-backup-drill]
+    runbooks: [${backup}, ${drill}]
   - name: alerts diagnose and propose
     standing: alert
     may: [look, plan]

@@ -11,13 +11,14 @@ import { recordFlag, withRecord } from '../record.ts'
 import { plainLine } from '../view/terminal.ts'
 import { policyInit } from './policy-init.ts'
 import { inventoryFlag } from '../files/inventory-file.ts'
+import { systemOf } from '../../dsl/systems.ts'
 
 const check: Command = {
   name: 'policy check',
   usage: 'WHO ACTION RUNBOOK [--cluster C] [--host H]',
   summary: 'check whether the policy allows an action, and by what rule',
   details: `WHO is a user name, schedule or alert. ACTION is look, plan, run, decide or override.
-Example: quorate policy check ada run etcd-backup --cluster prod. Exits with code 0 if allowed and 1 if denied.`,
+Example: quorate policy check ada run ${systemOf().runbooks.backup} --cluster prod. Exits with code 0 if allowed and 1 if denied.`,
   flags: {
     cluster: { short: 'c', multiple: true, value: 'CLUSTER', help: 'the cluster that the run targets' },
     host: { multiple: true, value: 'HOST', help: 'a host that the run targets or locks' },

@@ -3,6 +3,7 @@ import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
+import { endpointsOf } from '../../dsl/inventory/sections.ts'
 
 const { ok, problem, warning } = findingsOf('hosts')
 
@@ -15,10 +16,9 @@ export async function checkHosts(
 ): Promise<readonly DoctorFinding[]> {
   const hosts = createHosts(inventory)
   const found = new Map<string, DoctorFinding | undefined>()
-  // Custom scripts may be able to control etcd without root.
   const isManaged = new Set(
-    Object.values(inventory.clusters).flatMap(({ etcd }) =>
-      Object.entries(etcd).flatMap(([host, { service }]) => (service.manager === 'script' ? [] : host)),
+    Object.values(inventory.clusters).flatMap((cluster) =>
+      Object.entries(endpointsOf(cluster)).flatMap(([host, { needsRoot }]) => (needsRoot ? host : [])),
     ),
   )
   const left = names.values()

@@ -1,10 +1,10 @@
 import { accessSync, constants } from 'node:fs'
-import { tlsSource } from '../../activities/etcd/client/tls-files.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import type { Channels } from '../../worker/notifications/channels.ts'
 import { secretLocations, tooOpenRemedy, whyTooOpen } from '../../worker/settings/secret-files.ts'
 import { seeMessageRemedy, type DoctorFinding, findingsOf } from './finding.ts'
+import { pluginOf } from '../../activities/environment.ts'
 
 const { ok, warning, problem, unknown } = findingsOf('keys')
 
@@ -19,11 +19,10 @@ export async function checkKeys(
     (place) => !identities.has(place) || readError(place) !== 'ENOENT',
   )
   const findings = places.flatMap((place) => checkPlace(place, environment) ?? [])
-  for (const { name, tls } of Object.values(inventory?.clusters ?? {}))
-    if (tls)
-      await tlsSource(name, tls)().catch((error: unknown) =>
-        findings.push(problem(messageOf(error), seeMessageRemedy)),
-      )
+  for (const cluster of Object.values(inventory?.clusters ?? {}))
+    await pluginOf(cluster)
+      ?.checkCredentials?.(cluster)
+      .catch((error: unknown) => findings.push(problem(messageOf(error), seeMessageRemedy)))
   if (inventory === undefined)
     findings.push(
       unknown('The keys referenced by the inventory were not checked.', 'Fix the inventory first.'),

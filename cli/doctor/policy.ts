@@ -4,7 +4,7 @@ import { whyScheduleStops } from '../policy-advice.ts'
 import { freshPollers, type TemporalConnection } from '../../client/connection.ts'
 import { listSchedules } from '../../client/schedule.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { permit, type Subject, targetOf } from '../../dsl/policy/permit.ts'
+import { permit, type Subject, targetOf, inspection } from '../../dsl/policy/permit.ts'
 import { isAmong } from '../../dsl/policy/person.ts'
 import { governs, type Policy } from '../../dsl/policy/policy.ts'
 import { listed } from '../../dsl/util/near.ts'
@@ -12,6 +12,7 @@ import { continuousClusters } from '../../worker/steps/continuous-backup.ts'
 import { findUnadmitted } from '../open-admissions.ts'
 import { withRecord } from '../record.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
+import { systemOf } from '../../dsl/systems.ts'
 
 const { ok, warning, problem } = findingsOf('policy')
 
@@ -29,10 +30,8 @@ export function checkPolicy(
       const target = targetOf({ runbook, clusters: [name] }, inventory)
       return !governs(policy) || !permit(policy, { ...subject, ability: 'run', target }, inventory).ok
     })
-  const backups = stopped({ standing: 'continuous-backup' }, 'etcd-backup', clusters)
-  const alerts = hasAlerts
-    ? stopped({ standing: 'alert' }, 'etcd-inspect', Object.keys(inventory.clusters))
-    : []
+  const backups = stopped({ standing: 'continuous-backup' }, systemOf().runbooks.backup ?? '', clusters)
+  const alerts = hasAlerts ? stopped({ standing: 'alert' }, inspection, Object.keys(inventory.clusters)) : []
   const { signers = {}, roles = {} } = policy ?? {}
   const keys = Object.entries(signers)
   const gateways = keys.filter(([, { people }]) => people === undefined).map(([name]) => name)

@@ -1,10 +1,4 @@
-/** A file that `quorate new` writes. */
-export interface StarterFile {
-  readonly name: string
-  readonly schema: 'runbook' | 'runbook-test' | 'action' | 'kind'
-  /** Starts with a newline, because it follows the comment that names the schema. */
-  readonly text: string
-}
+import type { StarterFile } from '../plugin.ts'
 
 /** Returns a starter runbook that works as is and shows the typical structure, and its tests. */
 export const newRunbookFiles = (name: string, title: string): readonly StarterFile[] => [

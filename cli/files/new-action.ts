@@ -1,4 +1,4 @@
-import type { StarterFile } from '../etcd/new-runbook.ts'
+import type { StarterFile } from '../plugin.ts'
 
 /** Returns a starter action that works as is, a runbook that uses it, and a test. */
 export function newActionFiles(name: string): readonly StarterFile[] {

@@ -1,11 +1,11 @@
-import type { StarterFile } from '../etcd/new-runbook.ts'
+import type { StarterFile } from '../plugin.ts'
 
 /** Returns the prefix of a kind's action names. */
 export const actionSubject = (kind: string): string => kind.replaceAll('-', '')
 
 /**
- * Returns the starter files for a new cluster kind: its definition, its actions, a runbook and a test. They work as is
- * for a systemd unit named after the kind.
+ * Returns the starter files for a new cluster kind: its definition, its actions, runbooks, tests and an alert rule.
+ * They work as is for a systemd unit named after the kind.
  */
 export function newKindFiles(name: string): readonly StarterFile[] {
   const subject = actionSubject(name)
@@ -16,6 +16,9 @@ export function newKindFiles(name: string): readonly StarterFile[] {
     { name: `${subject}.restart.yaml`, schema: 'action', text: restartText(name, subject) },
     { name: `${name}-rolling-restart.yaml`, schema: 'runbook', text: runbookText(name, subject) },
     { name: `${name}-rolling-restart.test.yaml`, schema: 'runbook-test', text: testText },
+    { name: `${name}-start-member.yaml`, schema: 'runbook', text: remedyText(name) },
+    { name: `${name}-start-member.test.yaml`, schema: 'runbook-test', text: remedyTestText },
+    { name: `${name}-alerts.yaml`, schema: 'alerts', text: alertsText(name) },
   ]
 }
 
@@ -27,6 +30,17 @@ title: '${name}'
 rule: majority # what must stay available while a member is down; also: primary, or { atLeast: 2 }
 member: ${subject}.member
 spare: ${subject}.spare
+findings: # by the code that ${subject}.member returns
+  unit-stopped:
+    advice: Start it.
+    runbook: ${name}-start-member
+    inputs: { member: '\${{ member }}' }
+`
+
+const alertsText = (name: string): string => `
+# Set QUORATE_ALERTS to this file. An alert with a "cluster" label then gets a diagnosis and a proposal.
+rules:
+  - match: { job: '${name}' }
 `
 
 const memberText = (name: string, subject: string): string => `
@@ -43,15 +57,16 @@ outputs: # also "leader" (boolean) and "version", if the system has them
   healthy: { type: boolean, description: The member is serving }
   down: { type: boolean, description: The member is known to be stopped }
   why: { description: Why the member is unhealthy }
+  finding: { description: A code under "findings" in the kind. Can be empty }
 
 # A unit can be active without serving requests, so add a check of the service itself here.
 stopOnError: true
 run: |
   state=$(systemctl show --value --property ActiveState ${name}.service)
   case $state in
-    active) echo '{"healthy": true, "down": false, "why": ""}' ;;
-    inactive | failed) echo '{"healthy": false, "down": true, "why": "${name}.service is not running"}' ;;
-    *) printf '{"healthy": false, "down": false, "why": "${name}.service is %s"}' "$state" ;;
+    active) echo '{"healthy": true, "down": false, "finding": "", "why": ""}' ;;
+    inactive | failed) echo '{"healthy": false, "down": true, "finding": "unit-stopped", "why": "${name}.service is not running"}' ;;
+    *) printf '{"healthy": false, "down": false, "finding": "", "why": "${name}.service is %s"}' "$state" ;;
   esac
 `
 
@@ -151,4 +166,51 @@ tests:
     given:
       back: { healthy: false }
     expect: { end: waiting, changes: [restart: { host: h1 }] }
+`
+
+const remedyText = (name: string): string => `
+runbook: 1
+name: ${name}-start-member
+title: Start a stopped member of ${name}
+
+inputs:
+  cluster: { type: cluster, description: The cluster }
+  member: { type: member, description: The member to start }
+
+checks:
+  - id: before
+    uses: cluster.inspect
+    allowProblems: true
+  - name: the member can be started
+    assert:
+      - that: steps.before.byName[inputs.member].serves == "no"
+        else: \${{ inputs.member }} is not known to be stopped.
+
+steps:
+  - id: start
+    uses: host.run.change
+    with:
+      host: \${{ steps.before.byName[inputs.member].host }}
+      run: [systemctl, start, ${name}.service]
+  - id: back
+    name: \${{ inputs.member }} is healthy
+    gate: cluster.inspect
+    until: gate.byName[inputs.member].healthy
+    timeout: 10m
+`
+
+const remedyTestText = `
+inputs: { cluster: demo, member: m2 }
+
+tests:
+  - name: a stopped member is started
+    given:
+      before: { leader: m1, members: [{ name: m2, host: h2, serves: 'no' }] }
+      back: { members: [{ name: m2, healthy: true }] }
+    expect: { changes: [start: { host: h2 }] }
+
+  - name: a member that may be running is left alone
+    given:
+      before: { leader: m1, members: [{ name: m2, host: h2, serves: unknown }] }
+    expect: { end: failed, changes: [] }
 `

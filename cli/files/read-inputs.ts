@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { workersMachine } from '../../dsl/inventory/workers-machine.ts'
 import { type Invocation, UsageError } from '../command.ts'
 import { joinedUp } from '../home.ts'
+import { systems } from '../../dsl/systems.ts'
 
 /** The flags for the inputs of a run. */
 export const inputFlags = {
@@ -21,7 +22,9 @@ export const snapshotFlag = {
 export function readRunInputs(invocation: Invocation): Readonly<Record<string, string>> {
   const { positionals, flags, local, environment } = invocation
   const file = flags.text('snapshot')
-  const what = positionals[0] === 'etcd-backup-drill' ? 'backup' : 'snapshot'
+  const what = systems.some(({ runbooks }) => runbooks.drill === (positionals[0] ?? ''))
+    ? 'backup'
+    : 'snapshot'
   if (file !== undefined && local === undefined && joinedUp(environment) === undefined)
     throw new UsageError(
       `--snapshot requires a worker on this machine: add --local. If the file is on another worker's machine, set the inputs ${what}Host=${workersMachine} and ${what}Path.`,

@@ -1,10 +1,11 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
-import { lacksWorker, reachLines, renderView, stepLine } from './view.ts'
+import { reachLines, renderView, stepLine } from './view.ts'
 import type { ViewOptions } from './terminal.ts'
 import { headlineLines } from '../../views/run/headline.ts'
 import { writeLines } from './view-lines.ts'
+import { lacksWorker } from '../../views/run/layout.ts'
 
 /**
  * Returns a function that formats a run as log lines. Each call returns only new lines: the ID once, each step once it

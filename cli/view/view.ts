@@ -1,7 +1,5 @@
-import { identityText } from '../../dsl/policy/person.ts'
-import { isFinalPhase, type RunSnapshot } from '../../client/run.ts'
+import type { RunSnapshot } from '../../client/run.ts'
 import { recoveryFacts, wordingText } from '../../views/recovery.ts'
-import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
 import { indentOf, type StepColumns, stepRow } from './step-row.ts'
@@ -19,35 +17,30 @@ import { availabilityView, memberLines } from './view-members.ts'
 import { outputLines } from './view-outputs.ts'
 import { progressBar, progressText } from './view-progress.ts'
 import { waitingLines } from './view-waiting.ts'
-import {
-  stateWords,
-  phaseAppearances,
-  situationLines,
-  stepAppearances,
-  stepNotes,
-  reachText,
-} from '../../views/run/run.ts'
+import { phaseAppearances, stepAppearances, stepNotes, reachText } from '../../views/run/run.ts'
 import { toneStyles, writeLines } from './view-lines.ts'
 import { shortId } from './short-id.ts'
-import { headlineLines } from '../../views/run/headline.ts'
+import { type RunLayout, runLayout } from '../../views/run/layout.ts'
+import { lineText } from '../../views/run/lines.ts'
 
 /** Formats a run for display: its state, its steps and, if it is waiting, the commands for making a decision. */
 export function renderView(run: RunSnapshot, options: ViewOptions): readonly string[] {
-  const head = [...writeLines(headlineLines(run), options), ...headLines(run, options)]
+  const layout = runLayout(run)
+  const head = [...writeLines(layout.headline, options), ...headLines(run, layout, options)]
   const brief = options.rows !== undefined && options.rows < ROOMY_ROWS
   const tail = [
     ...memberLines(run, { ...options, brief }),
     ...(run.open ? availabilityView(run, options) : []),
-    ...situationView(run, options),
+    ...situationView(run, layout, options),
     ...waitingLines(run, options),
-    ...silenceLines(run, options),
+    ...silenceLines(layout, options),
     ...endLines(run, options),
     ...recoveryView(run, options),
     ...(run.open ? [] : availabilityView(run, options)),
   ]
   const room =
     options.rows === undefined ? Infinity : Math.max(3, options.rows - head.length - tail.length - 1)
-  return [...head, ...stepLines(run, options, room), ...tail]
+  return [...head, ...stepLines(run, layout.steps, options, room), ...tail]
 }
 
 /** On a terminal with fewer rows, the members share one line. */
@@ -66,23 +59,20 @@ export function stepLine(step: StepView, progress: string, options: ViewOptions)
 
 const stepColumns: StepColumns = { notesAt: 62, leastSummary: 24, leastNotes: 12 }
 
-function headLines(run: RunSnapshot, options: ViewOptions): readonly string[] {
+function headLines(run: RunSnapshot, layout: RunLayout, options: ViewOptions): readonly string[] {
   const { columns, colour, now, rows = Infinity } = options
   const isBrief = rows < ROOMY_ROWS
-  const phase = run.phase ?? 'starting'
   const took = elapsed((run.endedMs ?? now) - run.startedMs)
   const title = run.status === undefined ? run.runbook : plainLine(run.status.title)
-  const state = `${stateWords({ ...run, phase })}  ${took}`
+  const state = `${layout.state.word}  ${took}`
   return [
     styled(fitted(run.id, columns), 'bold', colour),
     // A truncated link would not work.
     ...[run.link, ...(isBrief ? [] : [run.consoleLink])].flatMap((link) =>
       link ? styled(link, 'dim', colour) : [],
     ),
-    `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, toneStyles[phaseAppearances[phase].tone], colour)}`,
-    ...(isBrief || !run.by
-      ? []
-      : [styledLine(`Started by ${identityText({ ...run, by: run.by })}`, 'dim', options)]),
+    `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, toneStyles[layout.state.tone], colour)}`,
+    ...(isBrief || !run.by ? [] : [styledLine(`Started by ${layout.requester}`, 'dim', options)]),
     ...(isBrief ? [] : reachLines(run, options)),
   ]
 }
@@ -91,37 +81,32 @@ export const reachLines = ({ status }: RunSnapshot, options: ViewOptions): reado
   status?.reach ? styledLines(reachText(status.reach), 'dim', options) : []
 
 /** Formats a run's status notes, such as a pause or a warning. A warning is also shown in the final result. */
-function situationView({ id, open, status, ending }: RunSnapshot, options: ViewOptions): readonly string[] {
-  const ended = { view: ending?.phase === 'done' ? { ...ending.result, phase: ending.phase } : {} }
-  const lines = writeLines(situationLines(status ?? ended, open), options)
-  return lines.length === 0
-    ? []
-    : ['', ...lines, ...(open && status?.paused ? [`  quorate resume ${shortId(id)}`] : [])]
+function situationView({ id }: RunSnapshot, { situation, isPaused }: RunLayout, options: ViewOptions) {
+  const lines = writeLines(situation, options)
+  return lines.length === 0 ? [] : ['', ...lines, ...(isPaused ? [`  quorate resume ${shortId(id)}`] : [])]
 }
 
-function stepLines(run: RunSnapshot, options: ViewOptions, room: number): readonly string[] {
-  const steps = shownOfRun(run.status?.view.steps ?? [])
+function stepLines(
+  run: RunSnapshot,
+  layout: RunLayout['steps'],
+  options: ViewOptions,
+  room: number,
+): readonly string[] {
+  const steps = layout.all
   // With several concurrent actions, there is no way to tell which step each belongs to.
   const several = run.open && run.progress.length > 1
   const progress = run.open && !several ? progressText(run.progress) : ''
-  // A group counts as running while any of its steps is running. The last running step is therefore the active step.
-  const working = steps.findLastIndex(({ status }) => status === 'running')
+  const working = steps.findIndex((step) => step === layout.working)
   const lines = steps.map((step, index) => stepLine(step, index === working ? progress : '', options))
   const indent = `  ${indentOf(steps[working]?.depth ?? 0)}`
-  const hasBar = working !== -1 && run.open && !several
+  const hasBar = working !== -1 && !several
   const bar = hasBar && progressBar(run.progress, { ...options, columns: options.columns - indent.length })
   if (bar) lines.splice(working + 1, 0, indent + bar)
   if (several) lines.splice(working + 1, 0, ...progressLines(run, options))
   if (lines.length <= room) return lines
-  const here = steps.findLastIndex(({ status }) => status !== 'pending')
-  const shown = Math.max(1, room - 2)
-  const from = Math.max(0, Math.min(here - Math.floor(shown / 2), lines.length - shown))
-  const after = lines.length - from - shown
-  return [
-    ...(from > 0 ? [styled(`    … ${from} earlier`, 'dim', options.colour)] : []),
-    ...lines.slice(from, from + shown),
-    ...(after > 0 ? [styled(`    … ${after} more`, 'dim', options.colour)] : []),
-  ]
+  const { earlier, shown, later } = layout.around(lines, Math.max(1, room - 2))
+  const dim = (note: string) => styled(`    ${note}`, 'dim', options.colour)
+  return [...earlier.map(dim), ...shown, ...later.map(dim)]
 }
 
 function progressLines({ progress }: RunSnapshot, { columns, colour }: ViewOptions): readonly string[] {
@@ -136,21 +121,15 @@ function progressLines({ progress }: RunSnapshot, { columns, colour }: ViewOptio
   })
 }
 
-/**
- * Returns true if no worker is responding for an active run. A run in a final phase is about to close and does not need
- * a worker.
- */
-export const lacksWorker = ({ open, status, phase, busy }: RunSnapshot): boolean =>
-  open && status === undefined && !busy && !isFinalPhase(phase)
-
-function silenceLines(run: RunSnapshot, { unreachableSinceMs, now, colour }: ViewOptions): readonly string[] {
-  const line = (text: string) => ['', styled(text, 'yellow', colour)]
-  if (unreachableSinceMs !== undefined)
-    return line(`Temporal has not responded for ${elapsed(now - unreachableSinceMs)}. Retrying …`)
-  if (run.busy) return line('The run is still in progress, but its worker is too busy to report steps.')
-  return lacksWorker(run)
-    ? line('No worker is responding for this run: all are busy, or none is running (`quorate worker`).')
-    : []
+function silenceLines(
+  { silence }: RunLayout,
+  { unreachableSinceMs, now, colour }: ViewOptions,
+): readonly string[] {
+  const texts =
+    unreachableSinceMs === undefined
+      ? silence.map(lineText)
+      : [`Temporal has not responded for ${elapsed(now - unreachableSinceMs)}. Retrying …`]
+  return texts.flatMap((text) => ['', styled(text, 'yellow', colour)])
 }
 
 function recoveryView(

@@ -35,12 +35,6 @@ export function alertNames(alerts: readonly Alert[]): string {
   return names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
 }
 
-/**
- * True if an alert name has the prefix used by etcd's alerts:
- * https://github.com/etcd-io/etcd/blob/main/contrib/mixin/alerts/alerts.libsonnet.
- */
-export const isOfEtcd = (name: string): boolean => /^etcd/i.test(name)
-
 /** Returns the requester name for an incident or an unattended run. */
 export const requesterOf = (alerts: readonly Alert[]): string => `alert ${alertNames(alerts)}`
 

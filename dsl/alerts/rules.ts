@@ -5,9 +5,10 @@ import { fits } from '../util/wildcard.ts'
 import { readShaped } from '../yaml/check-shape.ts'
 import type { Checked } from '../yaml/problem.ts'
 import { sortProblems } from '../yaml/source.ts'
-import { type AlertTarget, isOfEtcd } from './alert.ts'
+import type { AlertTarget } from './alert.ts'
 import { childOf, entriesOf, itemsOf, type YamlNode } from '../yaml/yaml-node.ts'
 import { literalWarnings } from '../yaml/rewritten-values.ts'
+import { alertsLike, builtInKinds } from '../systems.ts'
 
 export type AlertLabels = Readonly<Record<string, string>>
 
@@ -122,8 +123,8 @@ export function routeAlert(labels: AlertLabels, all: AlertRules): AlertRoute {
   const found = all.rules.find(({ match }) =>
     Object.entries(match).every(([name, pattern]) => valueOf(name) !== '' && fits(pattern, valueOf(name))),
   )
-  if (found === undefined && !isOfEtcd(valueOf('alertname')))
-    return { ignored: 'It is not an etcd alert, and no rule matches it.' }
+  if (found === undefined && !alertsLike(valueOf('alertname')))
+    return { ignored: `It is not a standard ${builtInKinds.join(' or ')} alert, and no rule matches it.` }
   const selected = Object.entries(all.selectors).flatMap(([name, wanted]) =>
     Object.entries(wanted).every(([label, value]) => valueOf(label) === value) ? [name] : [],
   )

@@ -2,6 +2,8 @@ import type { Cluster, Inventory } from '../inventory/inventory.ts'
 import { bracketed } from '../util/address.ts'
 import { own } from '../util/json.ts'
 import { type AlertRules, labelsOfCluster } from './rules.ts'
+import { systemOf } from '../systems.ts'
+import { endpointsOf } from '../inventory/sections.ts'
 
 /**
  * An Alertmanager silence matcher. Regular expressions must match the entire value. Source:
@@ -18,7 +20,7 @@ const quoted = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\
 
 /**
  * Returns the matchers for one member's silences. The first silence covers alerts that identify the member. The second
- * covers `etcdMembersDown`, which identifies no member. Neither matches alerts about quorum.
+ * covers the standard alert that identifies no member. Neither matches alerts about quorum.
  */
 export function silencesFor(
   rules: AlertRules,
@@ -27,12 +29,12 @@ export function silencesFor(
   host: string,
 ): readonly (readonly SilenceMatcher[])[] {
   const addressesOf = (name: string): readonly string[] => {
-    const { address, clientAddress } = own(cluster.etcd, name) ?? {}
+    const { address, clientAddress } = own(endpointsOf(cluster), name) ?? {}
     return [own(hosts, name)?.address, address, clientAddress].filter((one) => one !== undefined)
   }
   const members = Object.entries(cluster.members)
   const shared = new Set(members.flatMap(([, on]) => (on === host ? [] : addressesOf(on))))
-  const clientPort = own(cluster.etcd, host)?.clientPort
+  const clientPort = own(endpointsOf(cluster), host)?.clientPort
   const names = [host, ...members.flatMap(([member, on]) => (on === host ? [member] : []))]
   const ways = [
     ...names.map((name) => `${quoted(name)}(:[0-9]+)?`),
@@ -46,9 +48,10 @@ export function silencesFor(
     ...Object.entries(labelsOfCluster(rules, cluster.name)).map(([name, value]) => matcher(name, value)),
     { ...matcher('alertname', [aboutQuorum, ...never].join('|')), isRegex: true, isEqual: false },
   ]
+  const { memberDown } = systemOf(cluster).alerts ?? {}
   return [
     [...common, { ...matcher(rules.memberLabel, [...new Set(ways)].join('|')), isRegex: true }],
-    [...common, matcher('alertname', 'etcdMembersDown'), matcher(rules.memberLabel, '')],
+    ...(memberDown ? [[...common, matcher('alertname', memberDown), matcher(rules.memberLabel, '')]] : []),
   ]
 }
 

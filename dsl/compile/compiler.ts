@@ -190,9 +190,9 @@ export const outputType = cached((action: ActionSpec): Type => typeOfSchema(acti
 /** Adds an action's properties to the program. */
 export function pin(
   { pinned }: Compiler,
-  { name, title, effect, subject, timeoutMs, retry }: ActionSpec,
+  { name, title, effect, subject, timeoutMs, retry, recovery }: ActionSpec,
 ): void {
-  pinned.set(name, { name, title, effect, subject, timeoutMs, retry })
+  pinned.set(name, { name, title, effect, subject, timeoutMs, retry, ...(recovery && { recovery }) })
 }
 
 /** Why a value cannot be read, and what to do about it. */

@@ -157,6 +157,8 @@ function actionFrom(file: string, asked: OwnActionSource, complain: Complain): C
       timeoutMs: timeoutMs ?? 0,
       retry: { attempts, intervalMs: 500, backoff: 2 },
       opaque: true,
+      unattended: true,
+      needs: on === 'host' ? ['host'] : [],
     },
   }
 }

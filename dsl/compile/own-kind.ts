@@ -7,8 +7,35 @@ import type { Checked, Problem } from '../yaml/problem.ts'
 import { problemAt } from '../yaml/source.ts'
 import { nodeAt } from '../yaml/yaml-node.ts'
 
-/** A cluster kind other than etcd. Its definition file names the actions that report member health. */
+/** A cluster kind that is defined in YAML. Its definition file names the actions that report member health. */
 export type CustomKind = Readonly<{ file: string } & Omit<z.output<typeof ownKindSchema>, 'kind'>>
+
+/** The values that stand for the affected member and its host in the inputs of a remedy. */
+export const remedyVariable = /^\$\{\{ *(member|host) *\}\}$/
+
+const mostFindings = 200
+
+const ownFinding = z.strictObject({
+  advice: z.string().max(1000).describe('What to do, in one or two sentences.').default(''),
+  runbook: z
+    .string()
+    .regex(/^[a-z][a-z0-9-]*$/, { error: 'This must be the name of a runbook.' })
+    .describe('The runbook that fixes it. It must have a `cluster` input. Default: an operator has to act.')
+    .optional(),
+  inputs: z
+    .record(
+      z
+        .string()
+        .regex(/^(?!cluster$)\w+$/, { error: 'This must be the name of an input other than "cluster".' }),
+      z
+        .union([z.string(), z.number(), z.boolean()])
+        .refine((value) => !`${value}`.includes('${{') || remedyVariable.test(`${value}`), {
+          error: 'An input must be a literal value, ${{ member }} or ${{ host }}.',
+        }),
+    )
+    .describe('Inputs for that runbook: literal values, `${{ member }}` or `${{ host }}`.')
+    .default({}),
+})
 
 export const ownKindSchema = z.strictObject({
   kind: z.literal(1).describe('The version of this format: 1.'),
@@ -40,6 +67,20 @@ export const ownKindSchema = z.strictObject({
     .describe(
       'A read action that asks the managed system whether it can currently tolerate losing the member on `host`. Outputs: spare (boolean) and why (string).',
     ),
+  findings: z
+    .record(
+      z.string().regex(/^[a-z][a-z0-9-]{0,62}$/, {
+        error: 'A code can contain only lowercase letters, digits and dashes, as in replica-stopped.',
+      }),
+      ownFinding,
+    )
+    .refine((all) => Object.keys(all).length <= mostFindings, {
+      error: `A kind can have at most ${mostFindings} findings.`,
+    })
+    .describe(
+      'Remedies by code. The `member` action reports a code in its `finding` output (string). Without one, an unhealthy member is member-down, member-unhealthy or member-unknown.',
+    )
+    .optional(),
 })
 
 const outputs = {

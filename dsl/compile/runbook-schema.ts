@@ -39,8 +39,7 @@ export const runbookSchema = z.strictObject({
   name: z
     .string()
     .regex(/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/, {
-      error:
-        'The name can contain only lowercase letters, digits and single dashes, as in etcd-migrate-node.',
+      error: 'The name can contain only lowercase letters, digits and single dashes, as in restart-member.',
     })
     .describe('The name of the runbook and of its workflow type.'),
   title: text.describe('What the runbook does, in one line.'),

@@ -1,69 +1,86 @@
-import { bareAddress } from '../util/address.ts'
-import type { ClusterSource, EtcdSource, InventorySource } from '../inventory/inventory-schema.ts'
-import type { EtcdConfig, EtcdLayout, Service } from '../inventory/inventory.ts'
-import { defined } from '../util/json.ts'
+import { workDirOf } from '../plugin/inventory-section.ts'
+import { bareAddress, bracketed } from '../util/address.ts'
+import { type DeepReadonly, defined, type Filled } from '../util/json.ts'
+import type { AfterSource, EtcdClusterSource, EtcdInventory, EtcdSource } from './schema.ts'
+
+/** How a host runs etcd for a cluster. Host settings override cluster settings. */
+export type EtcdLayout = DeepReadonly<ReturnType<typeof etcdLayout>>
+export type EtcdConfig = EtcdLayout['config']
+
+type ServiceSource = DeepReadonly<NonNullable<EtcdSource['service']>>
+type Managed<Manager, Set extends keyof ServiceSource, Optional extends keyof ServiceSource = never> = {
+  readonly manager: Manager
+} & Filled<Pick<ServiceSource, Set | Optional>, Set>
+
+export type ScriptService = Managed<'script', (typeof serviceCommands)[number], 'log'>
+/** The fence is a drop-in with an assertion that is never true. */
+export type SystemdService = Managed<'systemd', 'unit', 'sighup'>
+/** An existing container, with its data and configuration mounted from the host. The fence is a different name. */
+export type DockerService = Managed<'docker', 'container'>
+/** A directory that `svscan` watches. The fence is a `down` file plus a non-executable `run` file. */
+export type SuperviseService = Managed<'supervise', 'directory', 'log'>
+/** The fence is a directory at the manifest's path. */
+export type StaticPodService = Managed<'static-pod', 'manifest'>
+export type Service = ScriptService | SystemdService | DockerService | SuperviseService | StaticPodService
+
+/** External systems that need to know the member list. Each kind has its own action. */
+export type AfterSteps = DeepReadonly<AfterSource>
+
+export const noAfterSteps: AfterSteps = { haproxy: [], kubeApiserver: [], hostsFile: [], prometheus: [] }
+
+export const clientUrl = ({ scheme, address, clientAddress = address, clientPort }: EtcdLayout): string =>
+  `${scheme}://${bracketed(clientAddress)}:${clientPort}`
+
+export const peerUrl = ({ scheme, peerScheme = scheme, address, peerPort }: EtcdLayout): string =>
+  `${peerScheme}://${bracketed(address)}:${peerPort}`
 
 /** True for an etcd cluster. Clusters of other kinds have no etcd configuration. */
-export const runsEtcd = ({ kind }: ClusterSource): boolean => kind === undefined || kind === 'etcd'
-
-export const hostsIn = ({ members, spares, leftOut }: ClusterSource): readonly string[] => [
-  ...Object.values(members),
-  ...spares,
-  ...leftOut,
-]
+export const runsEtcd = ({ kind }: EtcdClusterSource): boolean => kind === undefined || kind === 'etcd'
 
 /** Returns how a host runs etcd for a cluster. The inventory must be validated, which ensures a complete `service`. */
-export function etcdLayout(source: InventorySource, cluster: ClusterSource, host: string): EtcdLayout {
+export function etcdLayout(source: EtcdInventory, cluster: EtcdClusterSource, host: string) {
   const etcd = mergedEtcd(source, cluster, host)
   const service = serviceFrom(etcd.service)
   return {
+    ...defined(etcd),
     scheme: etcd.scheme ?? 'http',
     address: bareAddress(etcd.address ?? source.hosts[host]?.address ?? host),
-    ...(etcd.peerScheme !== undefined && { peerScheme: etcd.peerScheme }),
     ...(etcd.clientAddress !== undefined && { clientAddress: bareAddress(etcd.clientAddress) }),
     clientPort: etcd.clientPort ?? 2379,
     peerPort: etcd.peerPort ?? 2380,
     // Remove any trailing slash, because this path is the name prefix for copies that are moved aside.
     dataDir: withoutSlash(etcd.dataDir ?? '/var/lib/etcd'),
     ...(etcd.walDir !== undefined && { walDir: withoutSlash(etcd.walDir) }),
-    ...defined({ mounts: etcd.mounts, owner: etcd.owner }),
-    ...(service.manager === 'static-pod' ? broughtPrograms(source, host) : installedPrograms(etcd)),
+    binDir: etcd.binDir ?? '/usr/local/bin',
+    ...(service.manager === 'static-pod' && broughtPrograms(source, host)),
     service,
     config: configFrom(service, etcd.config),
   }
 }
-
-const installedPrograms = ({ binDir = '/usr/local/bin', versionsDir }: EtcdSource) => ({
-  binDir,
-  ...(versionsDir !== undefined && { versionsDir }),
-})
 
 /** Defaults to `/usr/local/lib/quorate-etcd` for binaries in `/usr/local/bin`. */
 export const versionsDirOf = ({ versionsDir, binDir }: Pick<EtcdLayout, 'versionsDir' | 'binDir'>): string =>
   versionsDir ?? binDir.replace(/\/[^/]+\/*$/, '/lib/quorate-etcd')
 
 /** Returns the directories that a run uploads etcd binaries to. Static pod hosts have no etcd binaries installed. */
-function broughtPrograms(source: InventorySource, host: string) {
+function broughtPrograms(source: EtcdInventory, host: string) {
   const versionsDir = `${workDirOf(source, host)}/etcd`
   return { binDir: `${versionsDir}/current`, versionsDir }
 }
 
-export const workDirOf = ({ defaults, hosts }: InventorySource, host: string): string =>
-  hosts[host]?.workDir ?? defaults.workDir ?? '/var/lib/quorate'
-
 /** Returns the etcd configuration file. A static pod always uses its manifest, regardless of the defaults. */
-function configFrom(service: Service, config: EtcdSource['config'] = {}): EtcdConfig {
-  return service.manager === 'static-pod'
-    ? { format: 'manifest', path: service.manifest }
-    : { format: config.format ?? 'environment', path: config.path ?? '/etc/default/etcd' }
+function configFrom(service: Service, config: EtcdSource['config'] = {}) {
+  const { format = 'environment', path = '/etc/default/etcd' } =
+    service.manager === 'static-pod' ? ({ format: 'manifest', path: service.manifest } as const) : config
+  return { format, path }
 }
 
 const withoutSlash = (path: string): string => path.replace(/(?<=.)\/+$/, '')
 
 /** Merges a host's etcd configuration with that of its cluster and the defaults. */
 export function mergedEtcd(
-  { defaults, hosts }: InventorySource,
-  cluster: ClusterSource,
+  { defaults, hosts }: EtcdInventory,
+  cluster: EtcdClusterSource,
   host: string,
 ): EtcdSource {
   return merge(merge(defaults.etcd, cluster.etcd), hosts[host]?.etcd)

@@ -123,7 +123,7 @@ export const backupSchema = z.strictObject({
   keepChanges: z.string().describe('How long a continuous backup retains changes.').default('48h'),
   snapshotEvery: z
     .string()
-    .describe('A continuous backup starts etcd-backup when the newest snapshot is older than this.')
+    .describe('A continuous backup takes a snapshot when the newest one is older than this.')
     .default('6h'),
   storeEvery: z.string().describe('How often a continuous backup stores new changes.').default('1s'),
 })

@@ -1,19 +1,13 @@
-import {
-  addressHint,
-  bracketed,
-  isAddress,
-  isAddressOrNetwork,
-  isLoopback,
-  normalAddress,
-} from '../util/address.ts'
+import { isAddress } from '../util/address.ts'
 import { backupComplaints, type BackupSource } from './backup-settings.ts'
-import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands, hostsIn } from '../etcd/layout.ts'
 import type { JoinedParts } from './inventory-parts.ts'
-import type { ClusterSource, EtcdSource, InventorySource, AfterSource } from './inventory-schema.ts'
-import { listed, suggest } from '../util/near.ts'
+import type { ClusterSource, InventorySource } from './inventory-schema.ts'
+import { suggest } from '../util/near.ts'
 import type { Problem } from '../yaml/problem.ts'
 import { problemAt, type ProblemDetails } from '../yaml/source.ts'
 import { entryOf, nodeAt, type Path, type YamlFile } from '../yaml/yaml-node.ts'
+import { wrongAddress } from '../plugin/inventory-section.ts'
+import { sections } from './plugins.ts'
 
 interface Check {
   readonly fileAt: JoinedParts['fileAt']
@@ -24,12 +18,19 @@ interface Check {
 /** Checks the addresses and cross-references in a structurally valid inventory. */
 export function checkInventory({ content: inventory, fileAt }: JoinedParts): readonly Problem[] {
   const check: Check = { fileAt, inventory, problems: [] }
-  checkAddresses(check)
+  for (const [name, { address }] of Object.entries(inventory.hosts))
+    if (!isAddress(address)) complain(check, ['hosts', name, 'address'], wrongAddress(address))
   checkVia(check)
   checkTransport(check)
   for (const [name, hosts] of Object.entries(inventory.groups)) checkGroup(check, name, hosts)
   for (const [name, cluster] of Object.entries(inventory.clusters)) checkCluster(check, name, cluster)
-  if (check.problems.length === 0) checkEndpoints(check)
+  for (const section of sections)
+    section.check(inventory, {
+      problems: check.problems,
+      atValue: (...given) => complain(check, ...given),
+      atKey: (...given) => complainAtKey(check, ...given),
+      requireHost: (...given) => checkHost(check, ...given),
+    })
   return check.problems
 }
 
@@ -48,32 +49,6 @@ function fileOf(fileAt: Check['fileAt'], path: Path): YamlFile {
   const file = fileAt(path)
   if (file === undefined) throw new Error(`No inventory file contains ${path.join('.')}.`)
   return file
-}
-
-function checkAddresses(check: Check): void {
-  const { defaults, hosts, clusters } = check.inventory
-  const ofEtcd = (etcd: EtcdSource | undefined, at: Path) =>
-    (['address', 'clientAddress'] as const).map((key) => [etcd?.[key], [...at, 'etcd', key]] as const)
-  const given: readonly (readonly [string | undefined, Path])[] = [
-    ...ofEtcd(defaults.etcd, ['defaults']),
-    ...Object.entries(hosts).flatMap(([name, { address, etcd }]) => [
-      [address, ['hosts', name, 'address']] as const,
-      ...ofEtcd(etcd, ['hosts', name]),
-    ]),
-    ...Object.entries(clusters).flatMap(([name, { etcd }]) => ofEtcd(etcd, ['clusters', name])),
-  ]
-  for (const [address, path] of given)
-    if (address !== undefined && !isAddress(address)) complainOfAddress(check, path, address)
-  for (const [name, { after }] of Object.entries(clusters))
-    after?.firewall?.clients.forEach((client, index) => {
-      if (!isAddressOrNetwork(client))
-        complainOfAddress(check, ['clusters', name, 'after', 'firewall', 'clients', index], client)
-    })
-}
-
-function complainOfAddress(check: Check, path: Path, address: string): void {
-  const message = `"${address}" is not a valid host name or IP address.`
-  complain(check, path, { code: 'WRONG_VALUE', message, hint: addressHint(address) })
 }
 
 /** The number of suggestions is limited, because each suggestion requires a comparison with every host name. */
@@ -169,9 +144,7 @@ function checkCluster(check: Check, name: string, cluster: ClusterSource): void 
   }
   cluster.spares.forEach((host, index) => checkUse(check, [...at, 'spares', index], host, seen, asSpare))
   cluster.leftOut.forEach((host, index) => checkUse(check, [...at, 'leftOut', index], host, seen, 'left out'))
-  if (runsEtcd(cluster)) checkService(check, name, cluster)
   if (cluster.backup) checkBackup(check, name, cluster.backup)
-  if (cluster.after) checkAfter(check, name, cluster.after)
   if (cluster.tls) checkTls(check, name, cluster.tls)
 }
 
@@ -182,15 +155,6 @@ function checkBackup(check: Check, name: string, backup: BackupSource): void {
     if (host !== undefined) checkHost(check, [...at, ...path, 'host'], host)
   for (const { path, ...complaint } of backupComplaints(backup))
     complain(check, [...at, ...path], { code: 'WRONG_VALUE', ...complaint })
-}
-
-/** Checks the hosts of external systems that need to know the member list. */
-function checkAfter(check: Check, name: string, after: AfterSource): void {
-  const { haproxy, kubeApiserver, hostsFile, prometheus } = after
-  for (const [kind, systems] of Object.entries({ haproxy, kubeApiserver, hostsFile, prometheus }))
-    systems.forEach(({ host }, index) =>
-      checkHost(check, ['clusters', name, 'after', kind, index, 'host'], host),
-    )
 }
 
 function checkTls(check: Check, name: string, { cert, key }: NonNullable<ClusterSource['tls']>): void {
@@ -215,79 +179,5 @@ function checkUse(check: Check, path: Path, host: string, seen: Map<string, stri
     const hint =
       'To run several members on one machine, define a host for each, with the same address but its own ports, dataDir, service and config under "etcd".'
     complain(check, path, { code: 'HOST_TWICE', message, ...(as.startsWith('member') && { hint }) })
-  }
-}
-
-function checkService(check: Check, name: string, cluster: ClusterSource): void {
-  for (const host of hostsIn(cluster).filter((used) => Object.hasOwn(check.inventory.hosts, used))) {
-    const { service = {} } = mergedEtcd(check.inventory, cluster, host)
-    if (managerOf(service) !== 'script') continue
-    const missing = serviceCommands.filter((command) => service[command] === undefined)
-    if (missing.length === 0) continue
-    const message = `The commands that control etcd on "${host}" are incomplete: etcd.service needs ${listed(missing)}.`
-    const hint =
-      'Set them in defaults.etcd.service, in the cluster or in the host. For a systemd unit, use { manager: systemd }.'
-    complainAtKey(check, ['clusters', name], { code: 'MISSING', message, hint })
-    return
-  }
-}
-
-/**
- * Reports hosts with the same address and port. Spares are compared only within their cluster, because clusters may
- * share a spare. This keeps the inventory valid after one cluster moves a member to the shared spare.
- */
-function checkEndpoints(check: Check): void {
-  const ofMembers = new Map<string, string>()
-  for (const [name, cluster] of Object.entries(check.inventory.clusters)) {
-    if (!runsEtcd(cluster)) continue
-    const ofCluster = new Map<string, string>()
-    for (const [member, host] of Object.entries(cluster.members)) {
-      const path = ['clusters', name, 'members', member]
-      const user = `member "${member}" of "${name}"`
-      claimEndpoints(check, { cluster, host, path, user }, [ofMembers, ofCluster])
-    }
-    cluster.spares.forEach((host, index) => {
-      const path = ['clusters', name, 'spares', index]
-      claimEndpoints(check, { cluster, host, path, user: `spare "${host}" of "${name}"` }, [ofCluster])
-    })
-  }
-}
-
-interface Claim {
-  readonly cluster: ClusterSource
-  readonly host: string
-  readonly path: Path
-  /** Describes the member or spare in messages. */
-  readonly user: string
-}
-
-function claimEndpoints(check: Check, claim: Claim, taken: readonly Map<string, string>[]): void {
-  const layout = etcdLayout(check.inventory, claim.cluster, claim.host)
-  const endpoints = [
-    [layout.clientAddress ?? layout.address, layout.clientPort],
-    [layout.address, layout.peerPort],
-  ] as const
-  const [zoned] = endpoints.find(([address]) => address.includes('%')) ?? []
-  if (zoned !== undefined) {
-    const message = `"${claim.host}" has the address ${zoned}, but etcd URLs cannot specify an interface.`
-    const hint = 'Set a different address for the host in "etcd.address".'
-    return complain(check, claim.path, { code: 'WRONG_VALUE', message, hint })
-  }
-  const machine = normalAddress(check.inventory.hosts[claim.host]?.address ?? '')
-  for (const [address, port] of endpoints) {
-    // Each machine has its own loopback addresses.
-    const on = isLoopback(address) && !isLoopback(machine) ? machine : ''
-    const endpoint = `${on} ${normalAddress(address)} ${port}`
-    const other = taken[0]?.get(endpoint)
-    if (other !== undefined) {
-      const message =
-        other === claim.user
-          ? `Host "${claim.host}" uses port ${port} for both clients and peers.`
-          : `Host "${claim.host}" has the same endpoint as ${other}: ${bracketed(address)}:${port}.`
-      const hint = 'Set a different address or port under "etcd".'
-      complain(check, claim.path, { code: 'SAME_ENDPOINT', message, hint })
-      return
-    }
-    for (const map of taken) map.set(endpoint, claim.user)
   }
 }

@@ -1,8 +1,9 @@
 import { expect, test } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { clientUrl, peerUrl, type Inventory } from './inventory.ts'
+import type { Inventory } from './inventory.ts'
 import { readInventory } from './inventory-file.ts'
 import { printProblems } from '../yaml/print.ts'
+import { clientUrl, peerUrl } from '../etcd/layout.ts'
 
 const good = `inventory: 1
 defaults:

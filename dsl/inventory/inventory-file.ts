@@ -1,24 +1,17 @@
 import { parseBytes } from '../util/duration.ts'
-import { bareAddress, withoutBrackets } from '../util/address.ts'
+import { bareAddress } from '../util/address.ts'
 import { checkInventory } from './check-inventory.ts'
-import { etcdLayout, runsEtcd, workDirOf, hostsIn } from '../etcd/layout.ts'
 import { type InventoryText, type JoinedParts, joinParts } from './inventory-parts.ts'
 import type { ClusterSource, HostSource, InventorySource, SshSource } from './inventory-schema.ts'
 import { backupFrom, type Resolve, withPath } from './backup-settings.ts'
-import {
-  type AfterSteps,
-  type ClientTls,
-  type Cluster,
-  type Host,
-  type Inventory,
-  noAfterSteps,
-  type OpenSshSettings,
-  type SshSettings,
-} from './inventory.ts'
+import type { ClientTls, Cluster, Host, Inventory, OpenSshSettings, SshSettings } from './inventory.ts'
 import { timeoutsFrom } from './timeouts.ts'
-import { mapValues, defined } from '../util/json.ts'
+import { mapValues, defined, type Filled } from '../util/json.ts'
 import type { Checked } from '../yaml/problem.ts'
 import { sortProblems } from '../yaml/source.ts'
+import { workDirOf, hostsIn } from '../plugin/inventory-section.ts'
+import { ofSections, type SectionKey, sectionKeys } from './sections.ts'
+import { defaultKind } from '../systems.ts'
 
 interface Directories {
   /** The absolute directory of the inventory. Relative paths are resolved against it. */
@@ -79,6 +72,18 @@ function inventoryFrom(file: string, source: InventorySource, directories: Direc
   }
 }
 
+/** Passes on the keys that need no conversion, so that a new one is declared only in the schema. */
+function asWritten<Source extends object, Key extends keyof Source & string>(
+  source: Source,
+  converted: readonly Key[],
+): Filled<Omit<Source, Key | SectionKey>> {
+  const left = new Set([...converted, ...Object.keys({ ...sectionKeys.shared, ...sectionKeys.cluster })])
+  return Object.assign(
+    {},
+    ...Object.entries(source).map(([key, value]) => !left.has(key) && { [key]: value }),
+  )
+}
+
 function withTimeouts(
   { defaults }: InventorySource,
   clusters: readonly ClusterSource[],
@@ -92,8 +97,8 @@ function hostFrom(source: InventorySource, name: string, host: HostSource, resol
   const { defaults } = source
   return {
     name,
+    ...asWritten(host, []),
     address: bareAddress(host.address),
-    ...defined({ labels: host.labels, vars: host.vars }),
     ssh: sshFrom({ ...withoutItself(defaults.ssh, name), ...host.ssh }, resolve),
     workDir: workDirOf(source, name),
   }
@@ -109,6 +114,7 @@ function withoutItself(ssh: SshSource | undefined, name: string): SshSource | un
 function sshFrom(ssh: SshSource, resolve: Resolve): SshSettings {
   const { passphrase, sudoPassword } = ssh
   return {
+    ...asWritten(ssh, ['transport', 'alias', 'like', 'config']),
     ...(ssh.transport === 'openssh' && { openssh: openSshFrom(ssh, resolve) }),
     ...(passphrase !== undefined && { passphrase: withPath(passphrase, resolve) }),
     ...(sudoPassword !== undefined && { sudoPassword: withPath(sudoPassword, resolve) }),
@@ -117,7 +123,6 @@ function sshFrom(ssh: SshSource, resolve: Resolve): SshSettings {
     identity: resolve(ssh.identity ?? '~/.ssh/id_ed25519'),
     knownHosts: resolve(ssh.knownHosts ?? '~/.ssh/known_hosts'),
     sudo: ssh.sudo ?? false,
-    ...defined({ via: ssh.via, copy: ssh.copy }),
   }
 }
 
@@ -148,38 +153,35 @@ function clusterFrom(
   cluster: ClusterSource,
   resolve: Resolve,
 ): Cluster {
-  const layouts = (runsEtcd(cluster) ? hostsIn(cluster) : []).map(
-    (host) => [host, etcdLayout(source, cluster, host)] as const,
-  )
-  const { labels, vars, kind, tls, auth, backup, probe, after } = cluster
-  const { binaries = runsEtcd(cluster) ? 'binaries' : undefined } = cluster
+  const { kind, leftOut, formerIds, tls, auth, backup, probe } = cluster
   const bandwidth = parseBytes(cluster.bandwidth ?? '')
   return {
     name,
-    ...defined({ labels, vars, kind: runsEtcd(cluster) ? undefined : kind }),
+    ...asWritten(cluster, [
+      'kind',
+      'leftOut',
+      'formerIds',
+      'tls',
+      'backup',
+      'bandwidth',
+      'timeouts',
+      'probe',
+    ]),
+    ...ofSections((section) => section.read(source, cluster, resolve)),
+    ...(kind !== undefined && kind !== defaultKind && { kind }),
     members: cluster.members,
     spares: cluster.spares,
-    ...(cluster.leftOut.length > 0 && { leftOut: cluster.leftOut }),
-    ...(cluster.formerIds.length > 0 && { formerIds: cluster.formerIds }),
-    etcd: Object.fromEntries(layouts),
+    ...(leftOut.length > 0 && { leftOut }),
+    ...(formerIds.length > 0 && { formerIds }),
     ...(tls && { tls: filesOf(tls, resolve) }),
     ...(auth && { auth: { user: auth.user, password: withPath(auth.password, resolve) } }),
-    ...(binaries !== undefined && { binaries: resolve(binaries) }),
     ...(backup && { backup: backupFrom(backup, resolve) }),
     ...(bandwidth !== undefined && { bandwidth }),
     ...withTimeouts(source, [cluster]),
     ...(probe && { probe }),
-    after: afterFrom(after),
   }
 }
 
 function filesOf({ ca, cert, key }: NonNullable<ClusterSource['tls']>, resolve: Resolve): ClientTls {
   return { ca: resolve(ca), ...defined({ cert: cert && resolve(cert), key: key && resolve(key) }) }
-}
-
-function afterFrom(after: AfterSteps = noAfterSteps): AfterSteps {
-  const { firewall } = after
-  return firewall
-    ? { ...after, firewall: { ...firewall, clients: firewall.clients.map(withoutBrackets) } }
-    : after
 }

@@ -2,14 +2,11 @@ import { z } from 'zod'
 import { parseBytes } from '../util/duration.ts'
 import { backupSchema } from './backup-settings.ts'
 import { timeoutsSchema } from './timeouts.ts'
+import { absolute, file, port, text } from '../plugin/keys.ts'
+import { sectionKeys } from './sections.ts'
 
 /** The schema of an inventory file. Keys are optional if they have a default or can be set in `defaults`. */
 
-const text = z.string().min(1)
-const scheme = z.enum(['http', 'https'])
-const port = z.int().min(1).max(65_535)
-const absolute = z.string().regex(/^\//, { error: 'A path on a host must be absolute.' })
-const argv = z.array(z.string()).min(1).describe('A command as a list of arguments. It runs without a shell.')
 /** Matches a valid host or cluster name. */
 export const validName = /^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$/
 const named = z
@@ -83,96 +80,6 @@ const ssh = z.strictObject({
     .optional(),
 })
 
-const service = z.strictObject({
-  manager: z
-    .enum(['systemd', 'docker', 'supervise', 'static-pod', 'script'])
-    .describe(
-      'The service manager that runs etcd. Default: "systemd", unless the other keys imply a different one.',
-    )
-    .optional(),
-  unit: text.describe('For systemd: the unit. Default: "etcd.service".').optional(),
-  sighup: z
-    .boolean()
-    .describe(
-      'For systemd: whether to send SIGHUP to a stopping etcd once it has closed its log and database. This skips its one-second wait for peers. Default: true.',
-    )
-    .optional(),
-  container: text.describe('For docker: the container. Default: "etcd".').optional(),
-  directory: absolute.describe('For supervise: the service directory.').optional(),
-  manifest: absolute
-    .describe(
-      'For static-pod: the manifest in the static pod directory of the kubelet. It also contains the etcd configuration, so "config" is not used. Default: "/etc/kubernetes/manifests/etcd.yaml".',
-    )
-    .optional(),
-  start: argv.optional(),
-  stop: argv.optional(),
-  status: argv.describe('Must exit with code 0 if etcd is running and 3 if it is not.').optional(),
-  enable: argv.describe('Undoes "disable". Must flush what it changes.').optional(),
-  disable: argv
-    .describe(
-      'Must prevent both "start" and a reboot from starting etcd, and flush what it changes, for example with sync FILE DIRECTORY.',
-    )
-    .optional(),
-  log: absolute
-    .describe(
-      'For script and supervise: the etcd log file, which is quoted in errors when etcd fails to start.',
-    )
-    .optional(),
-})
-
-const etcd = z.strictObject({
-  scheme: scheme.describe('The URL scheme for clients and peers. Default: http.').optional(),
-  address: text.describe('The address for peers and clients. Default: the address of the host.').optional(),
-  peerScheme: scheme.describe('The scheme for peers, if different from "scheme".').optional(),
-  clientAddress: text
-    .describe(
-      'The address for clients, if different from "address". A loopback address means the host itself.',
-    )
-    .optional(),
-  clientPort: port.describe('The client port. Default: 2379.').optional(),
-  peerPort: port.describe('The peer port. Default: 2380.').optional(),
-  dataDir: absolute.describe('The data directory. Default: /var/lib/etcd.').optional(),
-  walDir: absolute
-    .describe('The write-ahead log directory, if etcd uses a dedicated one (wal-dir).')
-    .optional(),
-  mounts: z
-    .record(absolute, absolute)
-    .describe(
-      'Maps host directories to the paths under which etcd sees them, for example in a container. With the docker manager, mounts are read from the container.',
-    )
-    .optional(),
-  owner: z
-    .string()
-    .regex(/^[A-Za-z0-9_][A-Za-z0-9_.-]*:[A-Za-z0-9_][A-Za-z0-9_.-]*$/)
-    .describe(
-      'The owner of the data as USER:GROUP. Used when restoring a cluster. Only needed if the owner cannot be determined from a data directory or systemd unit.',
-    )
-    .optional(),
-  binDir: absolute
-    .describe(
-      'The directory that contains etcd, etcdctl and etcdutl. For static pods, a run installs them in the work directory.',
-    )
-    .optional(),
-  versionsDir: absolute
-    .describe(
-      'The directory where upgrades install each etcd version. binDir, or each binary in binDir, becomes a symlink to one of the installed versions. Default: lib/quorate-etcd next to binDir.',
-    )
-    .optional(),
-  service: service.describe('How etcd is started and stopped.').optional(),
-  config: z
-    .strictObject({
-      format: z
-        .enum(['environment', 'yaml', 'unit', 'script'])
-        .describe('The format of the file. Default: environment.')
-        .optional(),
-      path: absolute.describe('The path of the file. Default: /etc/default/etcd.').optional(),
-    })
-    .describe('The etcd configuration file.')
-    .optional(),
-})
-
-const file = (content: string) => text.describe(`${content}, relative to the inventory.`)
-
 const tls = z.strictObject({
   ca: file("The CA certificate file for verifying the members' certificates"),
   cert: file('The client certificate file').optional(),
@@ -186,64 +93,6 @@ const auth = z.strictObject({
     .describe('The password: env:NAME or file:PATH.')
     .regex(/^(env|file):.+/, { error: 'The password must be a secret reference: env:NAME or file:PATH.' }),
 })
-
-const fileHost = z.string().describe('The host that has the file.')
-const filePath = absolute.describe('The path of the file.')
-
-const after = z
-  .strictObject({
-    haproxy: z
-      .array(
-        z.strictObject({
-          host: fileHost,
-          path: filePath,
-          backend: text.describe('The name of the backend.'),
-          reload: argv,
-        }),
-      )
-      .describe('HAProxy backends that list the members.')
-      .default([]),
-    kubeApiserver: z
-      .array(
-        z.strictObject({
-          host: fileHost,
-          kind: z
-            .enum(['manifest', 'unit'])
-            .describe('Whether the file is a static pod manifest or a systemd unit.'),
-          path: filePath,
-          // Not needed for a static manifest, because the kubelet notices the change.
-          restart: argv.exactOptional(),
-        }),
-      )
-      .describe('API servers whose --etcd-servers lists the members.')
-      .default([]),
-    firewall: z
-      .strictObject({
-        path: filePath,
-        reload: argv,
-        clients: z
-          .array(z.string())
-          .describe('The addresses and networks that can connect to the client port.')
-          .default([]),
-      })
-      .describe("An nftables file with rules for etcd's ports, on every host with a member.")
-      .exactOptional(),
-    hostsFile: z
-      .array(z.strictObject({ host: fileHost, path: filePath }))
-      .describe('Hosts files that list the members.')
-      .default([]),
-    prometheus: z
-      .array(
-        z.strictObject({
-          host: fileHost,
-          path: filePath,
-          port: port.describe('The metrics port. Default: the client port.').exactOptional(),
-        }),
-      )
-      .describe('Prometheus target files (file_sd).')
-      .default([]),
-  })
-  .describe('External systems that need to know the member list of the cluster.')
 
 const bandwidthRule = {
   error: 'This must be a number of bytes per second with a unit, such as 50MB. The minimum is 1MB.',
@@ -259,7 +108,7 @@ export const inventorySchema = z.strictObject({
       workDir: absolute
         .describe('The directory for jobs and backups on each host. Default: /var/lib/quorate.')
         .optional(),
-      etcd: etcd.describe('How etcd is installed.').optional(),
+      ...sectionKeys.shared,
       timeouts,
     })
     .describe('Settings for all hosts and clusters that do not override them.')
@@ -275,7 +124,7 @@ export const inventorySchema = z.strictObject({
         vars: vars.optional(),
         ssh: ssh.describe('How to log in over SSH.').optional(),
         workDir: absolute.describe('The directory for jobs and backups on the host.').optional(),
-        etcd: etcd.describe('How etcd is installed.').optional(),
+        ...sectionKeys.shared,
       }),
     )
     .describe('All hosts, by the names that runbooks use.')
@@ -299,7 +148,7 @@ export const inventorySchema = z.strictObject({
           })
           .describe('The system that the cluster runs, if not etcd: the name of a kind in QUORATE_ACTIONS.')
           .optional(),
-        etcd: etcd.describe('How etcd is installed.').optional(),
+        ...sectionKeys.cluster,
         members: z.record(named, z.string()).describe('Host names by member name.'),
         spares: z.array(z.string()).describe('Hosts that a member can be moved to.').default([]),
         leftOut: z
@@ -316,9 +165,6 @@ export const inventorySchema = z.strictObject({
           .default([]),
         tls: tls.describe('The certificates for connections to members.').optional(),
         auth: auth.describe('The user for etcd authentication.').optional(),
-        binaries: file(
-          'A directory with one subdirectory of binaries per etcd version (default: binaries)',
-        ).optional(),
         backup: backupSchema.describe('Where backups are stored, and for how long.').optional(),
         bandwidth: z
           .string(bandwidthRule)
@@ -334,7 +180,6 @@ export const inventorySchema = z.strictObject({
             'Whether runs that change the cluster measure its availability by writing and reading the key quorate/probe/RUN.',
           )
           .default(false),
-        after: after.optional(),
       }),
     )
     .describe('All clusters, by the names that runbooks use.')
@@ -343,7 +188,5 @@ export const inventorySchema = z.strictObject({
 
 export type InventorySource = z.output<typeof inventorySchema>
 export type SshSource = z.output<typeof ssh>
-export type EtcdSource = z.output<typeof etcd>
-export type AfterSource = z.output<typeof after>
 export type HostSource = InventorySource['hosts'][string]
 export type ClusterSource = InventorySource['clusters'][string]

@@ -50,7 +50,7 @@ export function standingInOneLine(sight: ClusterStatus, nowMs: number): string {
 /** Member data older than this is stale. The worker checks the members every 1.5 s and reports once a second. */
 export const FRESH_MS = 5_000
 
-/** Extracts the members from an action's output, if it lists them like `etcd.inspect`. */
+/** Extracts the members from an action's output, if it lists them like `cluster.inspect`. */
 export function membersIn(output: unknown): readonly MemberStatus[] | undefined {
   const { members } = recordOf(output)
   if (!Array.isArray(members) || members.length === 0) return undefined

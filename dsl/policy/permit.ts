@@ -10,6 +10,7 @@ import { fits } from '../util/wildcard.ts'
 import { isAmong } from './person.ts'
 import type { Policy } from './policy.ts'
 import type { Ability, Grant, Requirement, RuleScope, StandingStart } from './rules.ts'
+import { isInspection, systemOf } from '../systems.ts'
 
 /** The part of an inventory that rules select from. */
 export interface RuledInventory extends SelectableHosts {
@@ -37,8 +38,8 @@ export type Wish = Subject & { readonly ability: Ability; readonly target: SomeT
 export type Permission =
   { readonly ok: true; readonly rule: string } | { readonly ok: false; readonly why: string }
 
-/** The runbook that the `look` permission allows. It also represents the diagnosis of an incident. */
-export const inspection = 'etcd-inspect'
+/** The runbook that represents the diagnosis of an incident in a policy's rules. */
+export const inspection = systemOf().runbooks.inspect
 
 /**
  * Makes the authorization decision for all channels. A single rule must match the whole target. There are no deny
@@ -70,7 +71,7 @@ export function permit(
 const grants = ({ may }: Grant, { ability, target }: Wish): boolean =>
   may.includes(ability) ||
   (ability === 'plan' && may.includes('run')) ||
-  (ability === 'run' && target.runbook === inspection && may.includes('look'))
+  (ability === 'run' && isInspection(target.runbook) && may.includes('look'))
 
 function coversTarget(rule: RuleScope, target: SomeTarget, inventory: RuledInventory): boolean {
   const within = (
@@ -173,7 +174,7 @@ const verbs: Readonly<Record<Ability, string>> = {
   override: 'override guards in',
 }
 
-/** Describes the requested operation: `run etcd-backup on prod`. */
+/** Describes the requested operation: `run restart-member on prod`. */
 export function wishText({ ability, target: { runbook, clusters = [], hosts = [] } }: Wish): string {
   const places = listed(clusters.length > 0 ? clusters : hosts, 5)
   return `${verbs[ability]} ${runbook ?? 'any runbook'}${places && ` on ${places}`}`

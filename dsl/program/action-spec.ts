@@ -6,6 +6,15 @@ export type JsonSchema = { readonly [keyword: string]: unknown }
 export const requiredKeys = ({ required }: JsonSchema): readonly string[] =>
   Array.isArray(required) ? required.map(String) : []
 
+/**
+ * What an input names. A `location` is a host, a bucket or the worker's machine. A `newMember` is one that the action
+ * adds to the inventory.
+ */
+export type NameKind = 'host' | 'location' | 'cluster' | 'member' | 'newMember' | 'secret'
+
+/** The members' API, a login on a host, or control of a member's process, configuration and data. */
+export type ActionNeed = 'api' | 'host' | 'process'
+
 /** The description of an action, without its code. */
 export interface ActionSpec extends PinnedAction {
   /** One paragraph of documentation. */
@@ -17,6 +26,14 @@ export interface ActionSpec extends PinnedAction {
   /** Set if each step declares the type of the output `returned` in its input `returns` (see `returned.ts`). */
   readonly typedByStep?: true
   readonly preconditions?: readonly PreconditionSpec[]
+  /** The engine's preconditions that this action can satisfy. */
+  readonly establishes?: readonly string[]
+  /** The access without which the action cannot work. */
+  readonly needs: readonly ActionNeed[]
+  /** The inputs that are checked at the start of a run. Built-in actions need not list `cluster`, `host` and `hosts`. */
+  readonly names?: Readonly<Record<string, NameKind>>
+  /** Set if an alert may start this change without approval. It must preserve every member and every key. */
+  readonly unattended?: true
   /**
    * Set if the action's effects are unpredictable, so it might satisfy any precondition on its host. Examples are a
    * user command and an address change.

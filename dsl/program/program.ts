@@ -52,7 +52,7 @@ export interface RetrySpec {
 
 /** The properties of an action that a run needs. The sandbox cannot import the action itself. */
 export interface PinnedAction {
-  /** Starts with the subject, as in `etcd.member.update` and `hosts.file`. */
+  /** Starts with the subject, as in `host.reboot` and `file.write`. */
   readonly name: string
   /** Imperative and lowercase: "stop etcd". Steps are shown as `SUBJECT: TITLE`. */
   readonly title: string
@@ -62,6 +62,8 @@ export interface PinnedAction {
   /** The timeout of one attempt. */
   readonly timeoutMs: number
   readonly retry: RetrySpec
+  /** Its part in a recovery. A `check` returns `lost`, and a `survey` also the `unreachable` hosts. */
+  readonly recovery?: 'check' | 'survey' | 'plan'
 }
 
 /**

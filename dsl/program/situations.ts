@@ -18,4 +18,10 @@ export function bySituation<Runbook extends Listed>(
 }
 
 const rankOf = ({ situation, actions, effect }: Listed): number =>
-  situation === undefined ? 3 : effect === 'read' ? 0 : 'recover.plan' in actions ? 1 : 2
+  situation === undefined
+    ? 3
+    : effect === 'read'
+      ? 0
+      : Object.values(actions).some((one) => one.recovery === 'plan')
+        ? 1
+        : 2

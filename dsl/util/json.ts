@@ -34,6 +34,11 @@ export const listIn = (value: Json | undefined): readonly Json[] => (isJsonList(
 
 type Defined<Fields> = { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> }
 
+/** A parsed file's fields after the defaults of `Keys` have been filled in. */
+export type Filled<Fields, Keys extends keyof Fields = never> = Readonly<
+  Defined<Omit<Fields, Keys>> & Required<Defined<Pick<Fields, Keys>>>
+>
+
 /** Omits the fields that are undefined, for an object with optional fields. */
 export const defined = <Fields extends object>(fields: Fields): Defined<Fields> =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only fields without a value are left out

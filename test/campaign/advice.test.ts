@@ -1,7 +1,6 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import type { NextStep } from '../../activities/etcd/survey/survey.ts'
 import { followAdvice, followUntilHealthy } from '../support/follow-advice.ts'
 import { untilSound } from '../support/membership.ts'
 import { until } from '../support/until.ts'
@@ -15,6 +14,7 @@ import {
   type World,
 } from '../support/world.ts'
 import { etcdctl } from '../support/wrong-data.ts'
+import type { NextStep } from '../../activities/engine/action/advice.ts'
 
 /** Each recommendation from etcd-inspect ends with a command. Running it unchanged must fix the problem. */
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { commandsIn } from '../../dsl/program/named-command.ts'
 import { failureMessage } from '../hosts/decisions.ts'
 import { untilLeaderless } from '../support/recovery.ts'
-import { startWorld, type World } from '../support/world.ts'
+import { startWorld, type World, startRun } from '../support/world.ts'
 
 let world: World
 beforeAll(async () => {
@@ -11,7 +11,7 @@ beforeAll(async () => {
 afterAll(() => world?.close())
 
 async function suggested(): Promise<readonly string[]> {
-  const run = await world.start('etcd-remove-member', { cluster: 'demo', member: 'etcd-3' })
+  const run = await startRun(world.connection, 'etcd-remove-member', { cluster: 'demo', member: 'etcd-3' })
   return commandsIn(await failureMessage(run), 'demo').map(({ runbook }) => runbook)
 }
 

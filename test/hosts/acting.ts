@@ -1,4 +1,3 @@
-import type { EtcdEnvironment } from '../../activities/etcd/client/environment.ts'
 import { createEnvironment } from '../../activities/environment.ts'
 import { clusterNamed } from '../../activities/common/look-up.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
@@ -6,10 +5,11 @@ import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { loadInventory } from '../../worker/inventory/inventory.ts'
 import { actionRunner } from '../support/lab-actions.ts'
+import type { Environment } from '../../activities/engine/action/environment.ts'
 
 /** Runs actions on a lab's `demo` cluster, without Temporal. */
 export interface Acting {
-  readonly environment: EtcdEnvironment
+  readonly environment: Environment
   /** Runs an action as a new step of the run with the ID `run`. */
   act(action: string, input?: Readonly<Record<string, Json>>, run?: string): Promise<Json>
   /** Moves a member with the steps of etcd-migrate-node. */

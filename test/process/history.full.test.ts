@@ -1,12 +1,12 @@
-import { checkInventory } from '../../activities/etcd/survey/check-inventory.ts'
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
-import type { Finding } from '../../activities/etcd/messages/finding.ts'
+import { checkInventory } from '../../activities/etcd/survey/check-inventory.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { countedRun } from '../support/counted-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { eventually } from '../support/until.ts'
+import type { Finding } from '../../activities/engine/action/finding.ts'
 
 // Members that start empty get their former IDs, so only the history tells them apart from the real ones.
 

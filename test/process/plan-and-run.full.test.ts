@@ -45,6 +45,7 @@ const rows: readonly Row[] = [
   ['etcd-recover', () => ({})],
   ['etcd-maintenance', () => ({ soak: '200ms' })],
   ['etcd-inspect', () => ({})],
+  ['cluster-diagnose', () => ({})],
   ['etcd-clean-up', () => ({ ask: false })],
   ['etcd-patch-hosts', () => ({ command: 'true', reboot: false, soak: '200ms', ask: false })],
   ['etcd-backup', () => ({})],

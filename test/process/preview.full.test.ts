@@ -7,6 +7,7 @@ import type { Json } from '../../dsl/program/program.ts'
 import type { Preview } from '../../workflows/contract/plan.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { membersNow } from '../support/world.ts'
+import { etcdKind } from '../../activities/etcd/kind.ts'
 
 /** Previews every action that makes changes. A preview must not change anything. */
 
@@ -87,11 +88,10 @@ describe('a preview changes nothing', () => {
   })
 
   test('each plan proves a lost quorum once for all of its steps', async () => {
-    const { system } = lab.environment
     const guardQuorumLost = jest.fn(async () => [])
     const environment = {
       ...lab.environment,
-      system: { ...system, kind: { ...system.kind, guardQuorumLost } },
+      kinds: new Map([['etcd', () => ({ ...etcdKind, guardQuorumLost })]]),
     }
     const stop = catalogue.get('service.stop')
     if (!stop) throw new Error('There is no service.stop.')

@@ -2,13 +2,14 @@ import { clusterNamed } from '../../activities/common/look-up.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { createEnvironment } from '../../activities/environment.ts'
-import { backUpContinuously, type CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
+import { backUpContinuously } from '../../activities/etcd/changes/continuous.ts'
 import { allKeys } from '../../activities/etcd/client/keyspace.ts'
 import { withScratchEtcd } from '../../activities/etcd/restore/scratch.ts'
 import { readWholeTimes } from '../../worker/steps/continuous-backup.ts'
 import type { LabActions } from './lab-actions.ts'
 import { until } from './until.ts'
 import type { World } from './world.ts'
+import type { CompleteUntilTimes } from '../../activities/engine/action/background.ts'
 
 /** Runs the continuous backup of `demo` to h2 without Temporal. Problems are appended to `told`. */
 export function startFollower(at: LabActions, told: string[] = [], inventory = () => at.inventory()) {

@@ -58,11 +58,14 @@ export async function countedRun(
         },
       }),
   })
-  const clients: Environment['system']['clients'] = (...given) => {
-    const real = environment.system.clients(...given)
-    return { ...real, cluster: (name) => counting(real.cluster(name)) }
-  }
-  const counted = { ...environment, system: { ...environment.system, clients } }
+  const connections = environment.connections.map((one): typeof one => ({
+    ...one,
+    clients(...given) {
+      const { cluster, ...others } = one.clients(...given)
+      return { ...others, ...(cluster && { cluster: (name) => counting(cluster(name)) }) }
+    },
+  }))
+  const counted = { ...environment, connections }
   const all: CountedActivity[] = []
   const down: CountedActivity[] = []
   let isDown = false

@@ -2,20 +2,13 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import {
-  type ClientTls,
-  clientUrl,
-  type Cluster,
-  type EtcdAuth,
-  type EtcdLayout,
-  noAfterSteps,
-  peerUrl,
-} from '../../dsl/inventory/inventory.ts'
+import type { ClientTls, Cluster, ClientAuth } from '../../dsl/inventory/inventory.ts'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { endWithParent } from '../../lab/end-with-parent.ts'
 import { allocatePorts } from '../../lab/ports.ts'
 import { createEtcdPool } from '../../activities/etcd/client/pool.ts'
 import { eventually } from './until.ts'
+import { clientUrl, type EtcdLayout, noAfterSteps, peerUrl } from '../../dsl/etcd/layout.ts'
 
 /** A cluster of etcd processes on loopback. The hosts and members are called `a`, `b`, `c` … */
 export interface EtcdProcesses {
@@ -35,7 +28,7 @@ interface Options {
   readonly flags?: readonly string[]
   /** The certificates of the members and of Quorate. Members require a certificate from every client and peer. */
   readonly tls?: { readonly member: ServerTls; readonly client: ClientTls }
-  readonly auth?: EtcdAuth
+  readonly auth?: ClientAuth
 }
 
 /** A member's certificate and key, and the CA that must have signed client and peer certificates. */

@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { surveyed, type NextStep } from '../../activities/etcd/survey/survey.ts'
+import { surveyed } from '../../activities/etcd/survey/survey.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { runWithId, startRun } from './world.ts'
 import { quorateProcess } from './cli-process.ts'
 import { endOf } from './end-of-run.ts'
+import type { NextStep } from '../../activities/engine/action/advice.ts'
 
 interface Advised {
   readonly connection: TemporalConnection

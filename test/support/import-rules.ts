@@ -92,7 +92,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
     ],
   },
   // The lab writes an inventory.
-  lab: { directories: [], typesOf: ['dsl/inventory/inventory.ts'] },
+  lab: { directories: [], typesOf: ['dsl/inventory/inventory.ts', 'dsl/etcd/layout.ts'] },
 }
 
 /** The layers of each top-level directory, lowest first. A file can import from its own layer and from lower ones. */
@@ -103,6 +103,9 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'yaml',
     'expression/functions',
     'expression',
+    'plugin',
+    'etcd',
+    '.',
     'inventory',
     'policy',
     'alerts',
@@ -162,11 +165,11 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'etcd/rules',
     'etcd/survey',
     'etcd/maintenance',
-    'etcd',
     'etcd/probe',
+    'etcd',
     '.',
   ],
-  audit: ['record', 'verify', 'collect', 'report', 'site'],
+  audit: ['record', 'verify', 'collect', 'etcd', '.', 'report', 'site'],
   chatops: ['message', 'core', 'slack', 'matrix'],
 }
 
@@ -244,7 +247,7 @@ export function circles(root: string): string[] {
   return files.flatMap(visit)
 }
 
-const targetsOf = (file: string): string[] =>
+export const targetsOf = (file: string): string[] =>
   importsOf(file)
     .filter(({ from }) => from.startsWith('.'))
     .map(({ from }) => resolve(dirname(file), from))

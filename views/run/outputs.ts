@@ -31,7 +31,7 @@ function viewOf(name: string, value: unknown): Omit<OutputView, 'name'> {
       lines: value,
     }
   if (Array.isArray(value) && value.every(isPlain)) return { kind: 'table', lines: tableOf(value) }
-  // etcd-inspect recommends a next step. Its text is already in the advice, and the other fields are for scripts.
+  // A diagnosis recommends a next step. Its text is already in the advice, and the other fields are for scripts.
   const { command, kind } = recordOf(value)
   if (name === 'next' && typeof command === 'string' && kind === 'person')
     return { kind: 'value', lines: [`Follow the advice manually${command ? `, then run: ${command}` : '.'}`] }

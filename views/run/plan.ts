@@ -17,7 +17,7 @@ import { reachText } from './run.ts'
 
 /** The plan view shared by all media. Only the terminal and the Temporal UI also list each step with its commands. */
 
-/** `etcd-backup cluster=demo prune=true` */
+/** `restart-member cluster=demo member=m1` */
 export const planCommand = (runbook: string, given: Readonly<Record<string, Json>>): string =>
   [
     runbook,

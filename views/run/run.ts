@@ -32,6 +32,9 @@ export const phaseAppearances: Readonly<Record<RunPhase, Appearance>> = {
   failed: look('❌', 'failed', 'bad'),
 }
 
+export const isFinalPhase = (phase: RunPhase | undefined): boolean =>
+  ['done', 'rolledBack', 'aborted', 'cancelled', 'failed'].includes(phase ?? '')
+
 /** Returns the label for a run's state, or "" if it is unknown. */
 export function stateWords({ phase, terminated }: { phase?: RunPhase; terminated?: true }): string {
   if (terminated) return 'terminated'

@@ -20,6 +20,8 @@ import { isApproved, validApprovals } from './decisions.ts'
 import { currentExecution, readStart } from './execution.ts'
 import { Recent } from './ledger.ts'
 import { findCallSite } from './steps.ts'
+import { systemOf, systems } from '../../dsl/systems.ts'
+import { own } from '../../dsl/util/json.ts'
 
 interface AdmittedRun {
   readonly key: string
@@ -29,7 +31,7 @@ interface AdmittedRun {
 }
 
 /** The actions that fleets and incidents call directly, rather than as steps of a program. */
-const inspections = new Set(['etcd.inspect', 'etcd.survey', 'cluster.inspect'])
+const inspections = new Set(systems.flatMap(({ actions }) => Object.values(actions)))
 
 /**
  * Checks activities before they reach a host. A client with write access to the namespace can schedule any activity
@@ -138,7 +140,8 @@ export class Gate {
     const policy = await this.#authority.policy()
     if (!governs(policy)) return
     const inventory = await this.#authority.inventory()
-    const target = targetOf({ runbook: 'etcd-backup', clusters: [cluster] }, inventory)
+    const { backup: runbook = '' } = systemOf(own(inventory.clusters, cluster)).runbooks
+    const target = targetOf({ runbook, clusters: [cluster] }, inventory)
     const permission = permit(policy, { standing: 'continuous-backup', ability: 'run', target }, inventory)
     if (!permission.ok) this.#require(false, permission.why.replace(/\.$/, ''))
     this.#require(
@@ -188,7 +191,7 @@ export class Gate {
     if (run.admitted) this.#runs.set(execution.runId, run)
     if (claimed === undefined) return run
     const { key, began } = run
-    const own = {
+    const actual = {
       id: execution.workflowId,
       key,
       cluster: began.cluster,
@@ -196,7 +199,7 @@ export class Gate {
     }
     const { id, cluster, lock } = claimed
     this.#require(
-      canonicalText({ id, key: claimed.key, cluster, lock }) === canonicalText(own),
+      canonicalText({ id, key: claimed.key, cluster, lock }) === canonicalText(actual),
       'it refers to a different run or cluster',
     )
     return run

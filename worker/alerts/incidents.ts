@@ -19,6 +19,7 @@ import { recordBeginning } from '../record/put-on-record.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
 import type { WorkerParts } from '../parts.ts'
 import { digestOf } from '../../audit/record/chain.ts'
+import { systemOf } from '../../dsl/systems.ts'
 
 /** Records the start of an incident and its alerts. Throws `InputError` if the cluster is unknown. */
 export async function beginIncident(request: IncidentLoadRequest, parts: WorkerParts): Promise<LoadedRun> {
@@ -28,16 +29,16 @@ export async function beginIncident(request: IncidentLoadRequest, parts: WorkerP
   const proven = await identifyAlerts(parts.authority, await parts.policy(), request)
   const starter = { ...proven, by: secrets.text(proven.by) }
   const inventory = await environment.inventory()
-  let kind: string | undefined
+  let action: string
   try {
-    ;({ kind } = clusterNamed(inventory, cluster))
+    action = systemOf(clusterNamed(inventory, cluster)).actions.diagnosis
   } catch (error) {
     throw new InputError(
       `The alert ${alertNames(alerts)} was not diagnosed. ${messageOf(error)} Correct its label, or add a selector to the alert rules.`,
     )
   }
   const program = {
-    ...diagnosis(kind === undefined ? 'etcd.survey' : 'cluster.inspect', catalogue),
+    ...diagnosis(action, catalogue),
     name: incidentWorkflow,
     title: `Alert ${alertNames(alerts)}`,
   }

@@ -1,21 +1,14 @@
-import { type Answer, no, unknown, yes } from '../../activities/common/answer.ts'
-import { attempt } from '../../activities/common/failure.ts'
-import { withRedaction } from '../../activities/common/redact/leaving.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
-import { createEnvironment } from '../../activities/environment.ts'
-import { hostOfPeer } from '../../activities/etcd/client/membership.ts'
-import { inspectCluster } from '../../activities/etcd/inspect/inspect.ts'
-import type { Inspection } from '../../activities/etcd/inspect/inspection.ts'
-import { type Cluster, type Inventory, peerUrl } from '../../dsl/inventory/inventory.ts'
+import { createEnvironment, pluginOf } from '../../activities/environment.ts'
+import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import type { KeptChange } from '../../dsl/inventory/kept-changes.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
-import { own } from '../../dsl/util/json.ts'
 import { type CurrentInventory, joinInventory } from './kept.ts'
 import { formerKeys } from './keys.ts'
-import { type MemberCheck, readMembersOnHosts } from '../../activities/etcd/check/member-places.ts'
+import type { Environment } from '../../activities/engine/action/environment.ts'
 
 /**
- * Compares the changes that the inventory files lack with etcd's member list or, without quorum, with the hosts. An
+ * Compares the changes that the inventory files lack with the member list or, without quorum, with the hosts. An
  * audit log that was restored from a backup can have a change but lack the later one that reversed it.
  */
 
@@ -47,21 +40,22 @@ export async function findDoubt(
   const { inventory, files, all } = current
   const [merged, written] = [inventory?.clusters[name], files.inventory.clusters[name]]
   if (!inventory || !merged || !written) return undefined
-  if (merged.kind !== undefined) return unconfirmed(name, 'Only etcd members are asked.')
+  const { places } = pluginOf(merged) ?? {}
+  if (!places) return unconfirmed(name, 'Members of its kind are not asked.')
   const affected = Object.keys({ ...written.members, ...merged.members }).filter(
-    (member) => placeOf(written, member) !== placeOf(merged, member),
+    (member) => places.placeOf(written, member) !== places.placeOf(merged, member),
   )
   if (affected.length === 0) return undefined
   const pending = current.pending.filter(({ cluster }) => cluster === name)
-  let seen = await askQuorum(formerKeys()(inventory, all), merged, signal)
+  const askQuorum = (version: Inventory, cluster: Cluster) =>
+    using(version, (own) => places.askQuorum(own, cluster, pending.some(changesScheme), signal))
+  let seen = await askQuorum(formerKeys()(inventory, all), merged)
   // After a recovery, the old members can return and form a quorum of their own where the files expect them.
-  if (!seen && !pending.some(isRecovery)) seen = await askQuorum(files.inventory, written, signal)
+  if (!seen && !pending.some(isRecovery)) seen = await askQuorum(files.inventory, written)
   const noQuorum = unconfirmed(name, 'No quorum of its members responded.')
   // Those old members also have their data, so the hosts prove nothing then.
   if (!seen && pending.some(isRecovery)) return noQuorum
-  const check: MemberCheck = seen
-    ? (cluster, member) => isAsExpected(cluster, member, seen, pending.some(changesScheme))
-    : await readMembersOnHosts(formerKeys()(inventory, all), merged)
+  const check = seen ?? (await using(formerKeys()(inventory, all), (own) => places.askHosts(own, merged)))
   const answersFor = (cluster: Cluster) => affected.map((member) => check(cluster, member))
   const fits = (cluster: Cluster) => answersFor(cluster).every(({ is }) => is === 'yes')
   // Hosts can contradict a change, but only a quorum confirms its addresses.
@@ -96,39 +90,9 @@ const changesScheme = ({ facts }: KeptChange): boolean =>
 
 const movesMembers = (change: KeptChange): boolean => change.before !== change.after || changesScheme(change)
 
-function placeOf(cluster: Cluster, member: string): string | undefined {
-  const host = own(cluster.members, member)
-  const layout = host === undefined ? undefined : cluster.etcd[host]
-  return layout && `${host} (${peerUrl(layout)})`
-}
-
-/** Returns undefined unless a quorum responds, because a single member's list may be out of date. */
-async function askQuorum(inventory: Inventory, cluster: Cluster, signal: AbortSignal | undefined) {
+function using<Value>(inventory: Inventory, ask: (environment: Environment) => Promise<Value>) {
   const environment = createEnvironment({ loadInventory: async () => inventory, record: unrecorded })
-  const options = { hash: false, ...(signal && { signal }) }
-  const seen = await closeAfter(environment, () =>
-    attempt(() => withRedaction(() => inspectCluster(cluster, environment.etcd.cluster(cluster), options))),
-  )
-  return 'value' in seen && seen.value.quorumLives === 'yes' ? seen.value : undefined
-}
-
-/** Checks whether a member is where `cluster` expects it, or has left if `cluster` does not have it. */
-function isAsExpected(cluster: Cluster, member: string, seen: Inspection, withScheme: boolean): Answer {
-  const [host, view] = [own(cluster.members, member), own(seen.byName, member)]
-  if (!view?.id) return host === undefined ? yes : no(`${member} is not a member`)
-  if (host === undefined) return no(`${member} is still a member`)
-  const { peerUrls, clientUrls } = view
-  const scheme = cluster.etcd[host]?.scheme
-  if (withScheme && !clientUrls.some((url) => url.startsWith(`${scheme}:`)))
-    return no(`${member} does not use ${scheme}`)
-  const owner = hostOfPeer(cluster, { peerUrls })
-  if (owner === host) return yes
-  if (hostOfPeer(cluster, view) !== host)
-    return no(
-      `${member} is on ${owner ?? 'a host'} (${peerUrls.join(', ')}), not ${placeOf(cluster, member)}`,
-    )
-  // The peer URL has a DNS name, which does not tell the host.
-  return view.host === host && view.serves === 'yes' ? yes : unknown(`${member} does not respond on ${host}`)
+  return closeAfter(environment, () => ask(environment))
 }
 
 /** Leaves out the newest changes, one by one, until the inventory fits. */

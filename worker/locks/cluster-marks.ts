@@ -5,6 +5,7 @@ import { callLeaseScript, type Mark, type LeaseCall } from '../../activities/hos
 import { sha256 } from '../../audit/record/chain.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { own } from '../../dsl/util/json.ts'
+import { endpointsOf } from '../../dsl/inventory/sections.ts'
 
 /** A lock lease expires if it is not renewed for this long. All versions of Quorate must use the same value. */
 export const leaseTtlMs = 120_000
@@ -64,8 +65,8 @@ export async function queryHostLeases(
 }
 
 /** Identifies a cluster on a host. Cluster names can differ between inventories, and a host can serve several. */
-const subjectOf = ({ kind, name, etcd }: Cluster, host: string): string =>
-  sha256((kind === undefined ? own(etcd, host)?.dataDir : undefined) ?? name).slice(0, 12)
+const subjectOf = (cluster: Cluster, host: string): string =>
+  sha256(own(endpointsOf(cluster), host)?.dataDir ?? cluster.name).slice(0, 12)
 
 /** True if a lease is valid. Uses the absolute age, so setting the clock back can at most double its lifetime. */
 export const isLive = ({ lost, ageMs }: Mark): boolean => !lost && Math.abs(ageMs) < leaseTtlMs

@@ -122,7 +122,7 @@ export class LockLeases {
     const holder = isDue() ? await retryUntilResponse(() => kept.inTurn(claim), signal) : undefined
     const winner = takeoverOf(kept)
     if (winner)
-      return `while this run was stalled, run ${winner.run} (${winner.runbook}), started by ${winner.by} on ${winner.machine}, changed ${cluster} from ${isoTime(winner.sinceMs)} onward. This run's view of the cluster is out of date. Abort it and run etcd-inspect.`
+      return `while this run was stalled, run ${winner.run} (${winner.runbook}), started by ${winner.by} on ${winner.machine}, changed ${cluster} from ${isoTime(winner.sinceMs)} onward. This run's view of the cluster is out of date. Abort it and inspect the cluster.`
     if (holder)
       return `run ${holder.run}, started by ${holder.by}, is changing ${cluster}. ${holder.elsewhere ?? ''} Retry when that run has finished.`
     return needsSight && kept.seen?.isBlind

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { noAfterSteps } from '../../dsl/inventory/inventory.ts'
 import { createWorkerMetrics, type GaugedState } from './metrics.ts'
+import { noAfterSteps } from '../../dsl/etcd/layout.ts'
 
 const cluster = (name: string) => ({ name, members: {}, spares: [], etcd: {}, after: noAfterSteps })
 const unknown: GaugedState = {

@@ -1,10 +1,12 @@
 import type { RunRow } from '../../audit/record/store.ts'
 import { packageVersion } from '../../activities/common/package-root.ts'
-import type { CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { isReady, type WorkerHealth } from './health.ts'
 import type { OpenRunSeen } from '../locks/open-runs.ts'
 import type { UpkeepFact } from '../record/upkeep.ts'
+import { defaultKind } from '../../dsl/systems.ts'
+import { endpointsOf } from '../../dsl/inventory/sections.ts'
+import type { CompleteUntilTimes } from '../../activities/engine/action/background.ts'
 
 export type WorkerMetrics = Awaited<ReturnType<typeof createWorkerMetrics>>
 
@@ -103,8 +105,9 @@ export async function createWorkerMetrics() {
     read.set({ what: 'runs' }, Number(runs !== undefined))
     read.set({ what: 'clusters' }, Number(facts !== undefined))
     breakGlass.set(Number(state.breakGlass))
-    for (const { name, kind = 'etcd', etcd } of clusters) {
-      const tls = Object.values(etcd).some(({ scheme, peerScheme }) => [scheme, peerScheme].includes('https'))
+    for (const one of clusters) {
+      const { name, kind = defaultKind } = one
+      const tls = Object.values(endpointsOf(one)).some(({ hasTls }) => hasTls)
       cluster.set({ cluster: name, kind, tls: String(tls) }, 1)
     }
     for (const { name, backup } of clusters)

@@ -76,7 +76,9 @@ const failures: ReadonlySet<string> = new Set(['failed', 'aborted', 'rolledBack'
 
 function kindsOf(program: Uint8Array | undefined): readonly UpkeepKind[] {
   const { actions } = recordOf(program && JSON.parse(Buffer.from(program).toString()))
-  return [...upkeepActions].flatMap(([name, kind]) => (Object.hasOwn(recordOf(actions), name) ? [kind] : []))
+  return [...upkeepActions].flatMap(([name, { kind }]) =>
+    Object.hasOwn(recordOf(actions), name) ? [kind] : [],
+  )
 }
 
 async function firstCheckpoint(store: Store, run?: string, after?: number): Promise<number | undefined> {

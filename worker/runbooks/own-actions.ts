@@ -9,6 +9,7 @@ import { nameOnItsLine, hasTopKey } from '../../dsl/yaml/top-keys.ts'
 import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { yamlFilesIn } from './runbooks.ts'
+import { builtInKinds } from '../../dsl/systems.ts'
 
 export type Own = Awaited<ReturnType<typeof loadOwn>>
 
@@ -33,7 +34,7 @@ export async function loadOwn(directories: readonly string[], builtIn: Catalogue
     .flatMap(({ file, text }) => accepted(file, text, readCustomAction(file, text), ({ spec }) => spec.name))
   const catalogue = new Map([...builtIn, ...actions.map(({ spec }) => [spec.name, spec] as const)])
   taken.clear()
-  taken.set('etcd', 'Quorate')
+  for (const name of builtInKinds) taken.set(name, 'Quorate')
   const kinds = files
     .filter(({ text }) => hasTopKey(text, 'kind') && !hasTopKey(text, 'apiversion'))
     .flatMap(({ file, text }) =>

@@ -20,7 +20,7 @@ export function serveOwn(own: Own, builtIn: ReadonlyMap<string, Action>) {
   for (const first of own.actions) {
     const read = current.get(first.spec.name) ?? (() => first)
     const prepare: Action['prepare'] = (raw) => actionFrom(read()).prepare(raw)
-    actions.set(first.spec.name, { ...actionFrom(first), ofUser: true, prepare })
+    actions.set(first.spec.name, { ...actionFrom(first), prepare })
   }
   const kinds = own.kinds.map((first) => {
     const read = followKind(first, actions)

@@ -1,7 +1,6 @@
 import { statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { unescape } from 'node:querystring'
-import { readPassword } from '../../activities/etcd/client/token.ts'
 import { resolveSecret } from '../../activities/common/redact/secret-value.ts'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
@@ -68,7 +67,7 @@ export const secretsOf = cached(({ hosts, clusters }: Inventory): readonly Inven
           word(`${field} of backup destination ${host}`, s3?.[field]),
         ),
       ),
-      ...(auth ? [{ key: auth.password, learn: () => readPassword(name, auth) }] : []),
+      ...word(`clusters.${name}.auth.password in the inventory`, auth?.password),
     ]),
   ]
   // Hosts often share a key. Register each key once, under the first name it appears with.

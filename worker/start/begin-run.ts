@@ -48,7 +48,7 @@ export async function beginRun(request: LoadRequest, parts: WorkerParts): Promis
     reach: reachOf({ ...begun, ...checked }, inventory),
     ...probe,
     ...servicesOf(loaded, inventory, catalogue),
-    ...(Object.hasOwn(loaded.program.actions, 'recover.survey') && { recovers: true }),
+    ...(Object.values(loaded.program.actions).some((one) => one.recovery === 'survey') && { recovers: true }),
     ...(planId !== undefined && { plan: await readPlanPin(parts.client, planId, loaded) }),
   }
   const pin = run.plan ?? request.plan

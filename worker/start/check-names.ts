@@ -1,6 +1,5 @@
 import { attempt } from '../../activities/common/failure.ts'
 import { requireSecret } from '../../activities/common/redact/secret-value.ts'
-import type { NameKind } from '../../activities/engine/action/action.ts'
 import { hostInputs, type HostOwners, whyOutsideLock } from '../../dsl/inventory/lock-rules.ts'
 import { lockLabel, type RunLock } from '../../dsl/program/lock.ts'
 import type { CallStep, Step, Template } from '../../dsl/program/program.ts'
@@ -12,7 +11,9 @@ import { summaryOf } from '../../workflows/interpreter/summary.ts'
 import { knownValues } from '../../workflows/plan/plan-knowledge.ts'
 import type { StartContext, StepAtStart } from '../../workflows/plan/steps-at-start.ts'
 import { eachStepAtStart, type RunAtStart } from './each-step-at-start.ts'
-import { knownTexts, namedInputsOf, isNonHostLocation, type NamingAction } from './named-inputs.ts'
+import { knownTexts, namedInputsOf, type NamingAction } from './named-inputs.ts'
+import type { NameKind } from '../../dsl/program/action-spec.ts'
+import { isNoHost } from '../../dsl/inventory/backup-settings.ts'
 
 /** Everything that a name in a runbook can refer to. */
 export interface NamesOfWorker {
@@ -80,7 +81,7 @@ class NameCheck {
     const [cluster = ''] = knownTexts(step.with['cluster'], here).texts
     for (const [input, kind] of namedInputsOf(action))
       for (const name of knownTexts(step.with[input] ?? defaultOf(action, input), here).texts) {
-        if (isNonHostLocation(action.name, input, name)) continue
+        if (kind === 'newMember' || (kind === 'location' && isNoHost(name))) continue
         const why = await this.#whyUnknown(kind, name, cluster, `${input} of ${action.name}`)
         if (why !== undefined) yield why
       }
@@ -88,10 +89,11 @@ class NameCheck {
   }
 
   *#change(action: NamingAction, given: Templates, here: StartContext, cluster: string): Generator<string> {
-    const { name, effect, names } = action
-    if (names !== undefined && names['host'] === undefined) this.#writesFiles = true
-    if (name === 'inventory.add' && this.#added !== 'all') {
-      const { texts, complete } = knownTexts(given['member'], here)
+    const { name, effect, ofUser, names = {} } = action
+    if (ofUser && names['host'] === undefined) this.#writesFiles = true
+    const adding = Object.keys(names).find((input) => names[input] === 'newMember')
+    if (adding !== undefined && this.#added !== 'all') {
+      const { texts, complete } = knownTexts(given[adding], here)
       this.#added = complete ? new Set([...this.#added, ...texts]) : 'all'
     }
     if (this.#lock === undefined) return
@@ -110,7 +112,7 @@ class NameCheck {
     if (this.#checked.has(key)) return undefined
     this.#checked.add(key)
     const { clusters } = this.#known.inventory
-    if (kind === 'host') return whyNoHost(this.#known.inventory, name)
+    if (kind === 'host' || kind === 'location') return whyNoHost(this.#known.inventory, name)
     if (kind === 'cluster') return whyNotAmong(clusters, name, 'The inventory has no cluster')
     if (kind === 'secret') return this.#whyUnreadable(name, where)
     const members = own(clusters, cluster)?.members

@@ -8,6 +8,7 @@ import { selectClusters } from '../../dsl/inventory/select-clusters.ts'
 import type { FleetLoaded } from '../../workflows/contract/run-api.ts'
 import { compiledOnce, type Loaded, type LoadOptions, loadRunbook } from './load.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
+import { anySystem, systemOf } from '../../dsl/systems.ts'
 
 /**
  * Validates a fleet request. Checks the runbook's inputs for every cluster up front, so that the fleet changes nothing
@@ -35,8 +36,10 @@ export async function loadFleet(
   if (first === undefined || problems.size > 0) throw new InputError([...problems].join('\n'))
   const title = `${first.program.title}, on ${clusters.length} ${clusters.length === 1 ? 'cluster' : 'clusters'}`
   const loaded = { hash: first.hash, program: { ...first.program, title }, inputs }
-  const hasOtherKinds = clusters.some((name) => options.inventory.clusters[name]?.kind !== undefined)
-  const health = healthOf(parseDuration(soak) ?? 0, hasOtherKinds)
+  const [system = anySystem, other] = new Set(
+    clusters.map((name) => systemOf(options.inventory.clusters[name])),
+  )
+  const health = healthOf(parseDuration(soak) ?? 0, (other ? anySystem : system).actions.health)
   return { runbook, clusters, inputs, atOnce, health, loaded }
 }
 
@@ -93,10 +96,10 @@ function refuseUnfit({ name, inputs, quorum, cluster, lock, effect }: Program): 
 
 const settlesWithinMs = 2 * 60_000
 
-function healthOf(stableMs: number, hasOtherKinds: boolean): FleetLoaded['health'] {
+function healthOf(stableMs: number, action: string): FleetLoaded['health'] {
   const source = 'gate.healthy && gate.problems.size() == 0'
   return {
-    action: hasOtherKinds ? 'cluster.inspect' : 'etcd.inspect',
+    action,
     gate: {
       until: { source, at: { line: 1, column: 1 }, roots: ['gate'] },
       scope: {},

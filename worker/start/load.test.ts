@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { catalogue } from '../../activities/catalogue.ts'
 import { InputError } from '../../activities/common/failure.ts'
-import { noAfterSteps } from '../../dsl/inventory/inventory.ts'
 import { loadRunbook } from './load.ts'
 import { findRunbooks, ownRunbooks } from '../runbooks/runbooks.ts'
 import { digestOf } from '../../audit/record/chain.ts'
+import { noAfterSteps } from '../../dsl/etcd/layout.ts'
 
 const runbook = (name: string, extra = ''): string => `runbook: 1
 name: ${name}

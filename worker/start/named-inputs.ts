@@ -1,12 +1,11 @@
-import type { Action, NameKind } from '../../activities/engine/action/action.ts'
-import { isNoHost } from '../../dsl/inventory/backup-settings.ts'
-import type { ActionSpec } from '../../dsl/program/action-spec.ts'
+import type { Action } from '../../activities/engine/action/action.ts'
+import type { ActionSpec, NameKind } from '../../dsl/program/action-spec.ts'
 import type { Json, Template } from '../../dsl/program/program.ts'
-import { isJsonList, isJsonMap, own, recordOf } from '../../dsl/util/json.ts'
+import { isJsonList, isJsonMap, recordOf } from '../../dsl/util/json.ts'
 import { cached } from '../../dsl/util/cached.ts'
 import { type Knowledge, predictTemplate } from '../../workflows/plan/plan-knowledge.ts'
 
-export type NamingAction = ActionSpec & Pick<Action, 'names'>
+export type NamingAction = ActionSpec & Pick<Action, 'ofUser'>
 
 type NamedInputs = Readonly<Record<string, NameKind>>
 
@@ -19,37 +18,9 @@ const usual: NamedInputs = {
   secretHeaders: 'secret',
 }
 
-/** Action-specific name inputs. In other actions, `member` can also name a member that is not in the inventory. */
-const special: Readonly<Record<string, NamedInputs>> = {
-  'dir.copy': { from: 'host', to: 'host' },
-  'dir.same': { from: 'host', to: 'host' },
-  'etcd.alarm.disarm': { member: 'member' },
-  'etcd.binary.match': { from: 'host' },
-  'etcd.bootstrap.register': { registry: 'cluster' },
-  'etcd.config.write': { from: 'host' },
-  'etcd.defragment': { member: 'member' },
-  'etcd.destination.check': { member: 'member' },
-  'etcd.leader.move': { from: 'member' },
-  'etcd.member.down': { member: 'member' },
-  'etcd.member.update': { member: 'member' },
-  'inventory.move': { member: 'member' },
-  'recover.plan': { snapshotHost: 'host', survivor: 'host' },
-  'snapshot.distribute': { to: 'host' },
-}
-
-/** These inputs can name a host, a bucket or the worker's machine. The action itself validates the last two. */
-const places: Readonly<Record<string, string>> = {
-  'recover.choose': 'host',
-  'recover.plan': 'snapshotHost',
-  'snapshot.distribute': 'host',
-}
-
-export const isNonHostLocation = (action: string, input: string, value: string): boolean =>
-  isNoHost(value) && own(places, action) === input
-
 /** Returns the inputs of an action whose values must be names that the worker knows. */
-export const namedInputsOf = cached(({ name, names, input }: NamingAction): readonly [string, NameKind][] =>
-  Object.entries(names ?? { ...usual, ...own(special, name) }).filter(([field]) =>
+export const namedInputsOf = cached(({ ofUser, names, input }: NamingAction): readonly [string, NameKind][] =>
+  Object.entries({ ...(!ofUser && usual), ...names }).filter(([field]) =>
     Object.hasOwn(recordOf(input['properties']), field),
   ),
 )

@@ -1,9 +1,9 @@
-import { commandsIn, commandText } from '../../dsl/program/named-command.ts'
-import { shortened } from '../../dsl/util/text.ts'
-import { ownRunbooks } from '../runbooks/runbooks.ts'
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { commandsIn, commandText } from '../../dsl/program/named-command.ts'
+import { shortened } from '../../dsl/util/text.ts'
+import { ownRunbooks } from '../runbooks/runbooks.ts'
 import { InputError } from '../../activities/common/failure.ts'
 import type { Action, TryPlan } from '../../activities/engine/action/action.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
@@ -15,7 +15,8 @@ import { makePlan } from '../../workflows/plan/planner.ts'
 import { loadRunbook } from './load.ts'
 import { preflight, unrecordedReads } from './preflight.ts'
 import type { WorkerParts } from '../parts.ts'
-import { defined } from '../../dsl/util/json.ts'
+import { defined, own } from '../../dsl/util/json.ts'
+import { systemOf } from '../../dsl/systems.ts'
 
 /**
  * Plans runbooks inside an activity, using the same planner as `quorate plan`. Locks and permissions are ignored,
@@ -81,7 +82,9 @@ export async function checkCommands(
     if (why !== undefined) refusals.push(`At present, ${runbook} would be refused: ${shortened(why, 1000)}`)
   }
   if (refusals.length === 0) return ''
-  const inspect = commandText({ runbook: 'etcd-inspect', cluster: run.cluster ?? '' })
+  const { cluster = '' } = run
+  const { runbooks } = systemOf(own((await parts.environment.inventory()).clusters, cluster))
+  const inspect = commandText({ runbook: runbooks.inspect, cluster })
   return [...refusals, `For the next step, use ${inspect}.`].join('\n')
 }
 

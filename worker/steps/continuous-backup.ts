@@ -1,7 +1,6 @@
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import { defaultPayloadConverter } from '@temporalio/common'
 import { z } from 'zod'
-import type { CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
 import type { RunMemo } from '../../workflows/contract/run-api.ts'
@@ -10,6 +9,9 @@ import { describeWorkflow } from '../locks/describe.ts'
 import { ownLocks } from '../locks/holder.ts'
 import type { WorkerParts } from '../parts.ts'
 import { keepRepeating } from '../repeat.ts'
+import type { CompleteUntilTimes } from '../../activities/engine/action/background.ts'
+import { systemOf } from '../../dsl/systems.ts'
+import { own } from '../../dsl/util/json.ts'
 
 /** Starts and monitors the continuous backup workflows. */
 
@@ -44,19 +46,20 @@ export function keepContinuousBackups(parts: WorkerParts, isRunning: (cluster: s
   return keepRepeating(5000, start, (why) => say(`Cannot start continuous backups: ${why}`))
 }
 
-/** Starts an etcd-backup run. Returns false if another run is active on the cluster. */
+/** Starts a backup. Returns false if another run is active on the cluster. */
 export async function startSnapshot(
-  { client, gate, taskQueue }: WorkerParts,
+  { client, gate, taskQueue, environment }: WorkerParts,
   cluster: string,
   reason: string,
 ): Promise<boolean> {
   if ((await ownLocks(client, taskQueue).holder(cluster)) !== undefined) return false
+  const { backup: runbook = '' } = systemOf(own((await environment.inventory()).clusters, cluster)).runbooks
   const memo: RunMemo = { by: 'continuous backup', reason, wait: true, proof: { ticket: true } }
   try {
     // The ID changes once a minute, so two workers start only one run. Its suffix mimics that of a scheduled run.
-    const workflowId = `etcd-backup-${cluster}-${new Date().toISOString().slice(0, 16)}:00Z`
-    await gate.issueTicket(ticketOf(workflowId, 'etcd-backup', { cluster }))
-    await client.workflow.start('etcd-backup', {
+    const workflowId = `${runbook}-${cluster}-${new Date().toISOString().slice(0, 16)}:00Z`
+    await gate.issueTicket(ticketOf(workflowId, runbook, { cluster }))
+    await client.workflow.start(runbook, {
       workflowId,
       taskQueue,
       args: [{ cluster }],

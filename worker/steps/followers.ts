@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { CompleteAsyncError, Context } from '@temporalio/activity'
 import { ActivityCancelledError, ActivityNotFoundError } from '@temporalio/client'
 import { ApplicationFailure } from '@temporalio/common'
-import { backUpContinuously, type CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
@@ -12,6 +11,9 @@ import { startSnapshot, timesIn } from './continuous-backup.ts'
 import { ownLocks } from '../locks/holder.ts'
 import type { WorkerParts } from '../parts.ts'
 import { notifyChannels } from '../notifications/notify.ts'
+import type { CompleteUntilTimes, ContinuousPorts } from '../../activities/engine/action/background.ts'
+import { pluginOf } from '../../activities/environment.ts'
+import { own } from '../../dsl/util/json.ts'
 
 /** One attempt of the `quorate.changes` activity. */
 interface Assignment {
@@ -84,7 +86,7 @@ export class Followers {
     const { client, taskQueue, environment, say } = this.#parts
     const { signal } = follower.stop
     const beating = this.#keepAssignment(follower)
-    const error = await backUpContinuously(cluster, {
+    const error = await backUp(cluster, {
       environment: { ...environment, inventory: () => this.#readInventory() },
       signal,
       onProgress: (whole) => (follower.whole = whole),
@@ -170,6 +172,11 @@ export class Followers {
       ),
     )
   }
+}
+
+async function backUp(name: string, ports: ContinuousPorts): Promise<void> {
+  const cluster = own((await ports.environment.inventory()).clusters, name)
+  await pluginOf(cluster)?.backUpContinuously?.(name, ports)
 }
 
 interface Telling {

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Availability } from '../../views/availability.ts'
-import { type Cluster, clientUrl } from '../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { startEtcd, type EtcdProcesses } from '../../test/support/etcd-processes.ts'
@@ -12,6 +12,7 @@ import { createEnvironment } from '../../activities/environment.ts'
 import { createEtcdPool } from '../../activities/etcd/client/pool.ts'
 import { monitorCluster } from './monitor.ts'
 import { memoryRecord } from '../../test/support/memory-record.ts'
+import { clientUrl } from '../../dsl/etcd/layout.ts'
 
 /** Monitors a real cluster and measures its availability. */
 

@@ -5,15 +5,12 @@ import { type ClusterStatus, clusterStatusIn } from '../../dsl/inventory/member-
 import type { Json } from '../../dsl/program/program.ts'
 import type { MonitorDetails, MonitorRequest } from '../../workflows/contract/ports.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
-import { ownHostsOf } from '../../activities/etcd/client/environment.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
-import { createEtcdPool } from '../../activities/etcd/client/pool.ts'
-import { etcdSystem } from '../../activities/etcd/plugin.ts'
 import { asJson } from '../../activities/common/as-json.ts'
 import { clusterNamed } from '../../activities/common/look-up.ts'
 import { watchMembers } from './watch-members.ts'
-import { startProbe } from '../../activities/etcd/probe/probe.ts'
 import { defined } from '../../dsl/util/json.ts'
+import { connectPlugins, pluginOf } from '../../activities/environment.ts'
 
 export interface MonitorAttempt {
   /** Aborts when the run finishes or the worker stops. */
@@ -35,16 +32,22 @@ export async function monitorCluster(
   attempt: MonitorAttempt,
 ): Promise<Availability | null> {
   const { cluster: name, run, probe } = request
-  const pool = createEtcdPool(ownHostsOf(environment))
+  const own = { ...environment, ...connectPlugins(environment) }
   const clusterNow = async () => clusterNamed(await environment.inventory(), name)
   const { signal } = attempt
   let sight: ClusterStatus | undefined = clusterStatusIn(attempt.said)
   const before = availabilityIn(attempt.said) ?? request.before
-  const measuring = probe
-    ? startProbe({ pool, signal, clusterNow, cluster: name, run: run.id, before })
-    : undefined
+  const plugin = probe ? pluginOf(await clusterNow().catch(() => undefined)) : undefined
+  const measuring = plugin?.startProbe?.({
+    environment: own,
+    signal,
+    clusterNow,
+    cluster: name,
+    run: run.id,
+    before,
+  })
   const look = async () => {
-    const context = await createReadingContext({ ...environment, system: etcdSystem(pool) }, { run }, signal)
+    const context = await createReadingContext(own, { run }, signal)
     return context.members(name)
   }
   const watching = watchMembers(look, signal, (latest) => (sight = latest))
@@ -63,7 +66,7 @@ export async function monitorCluster(
     return availability
   } finally {
     await watching
-    pool.close()
+    for (const one of own.connections) one.close()
   }
 }
 

@@ -38,7 +38,7 @@ export async function quorateIncident(request: IncidentRequest): Promise<RunResu
   if (parent === undefined)
     throw failure(
       'InputError',
-      'Only `quorate alerts` can start an incident. To inspect a cluster, run etcd-inspect.',
+      'Only `quorate alerts` can start an incident. To inspect a cluster, run cluster-diagnose.',
     )
   const session = openSession()
   const incident = new Incident(session, request)

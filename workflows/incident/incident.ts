@@ -102,7 +102,7 @@ export class Incident {
     }
     throw failure(
       'RunFailed',
-      'The alerts changed too many times. Run etcd-inspect and check the alerting rules.',
+      'The alerts changed too many times. Inspect the cluster and check the alerting rules.',
     )
   }
 
@@ -198,8 +198,8 @@ export class Incident {
     const { identity: run } = this.#session
     const [action = ''] = Object.keys(program.actions)
     const summary = `${cluster}: check all members`
-    // Comparing keys reads every database, which is too slow here.
-    const input = action === 'etcd.survey' ? { cluster, hash: false } : { cluster }
+    // Comparing keys reads every database, which is too slow here. Older incidents can use cluster.inspect.
+    const input = action === 'cluster.inspect' ? { cluster } : { cluster, hash: false }
     try {
       const output = await this.board.step('diagnosis', summary, (step) => {
         const request: ActionRequest = { run, step, summary, with: input, undo: false }

@@ -106,7 +106,7 @@ function whatIsWrong({ alerts, lines }: Findings): readonly Line[] {
     '',
     { heading: 'Diagnosis' },
     ...lines.slice(0, mostFindings),
-    ...more(lines.length - mostFindings, 'finding', ' (run etcd-inspect to see them)'),
+    ...more(lines.length - mostFindings, 'finding', ' (inspect the cluster to see them)'),
   ]
 }
 

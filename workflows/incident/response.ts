@@ -1,7 +1,8 @@
-import { type Alert, alertNames, type AlertTarget, isOfEtcd } from '../../dsl/alerts/alert.ts'
+import { type Alert, alertNames, type AlertTarget } from '../../dsl/alerts/alert.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { bytesText } from '../../dsl/util/duration.ts'
 import type { RemedyRun, DatabaseUse, Diagnosis } from '../../views/diagnosis.ts'
+import { alertsLike } from '../../dsl/systems.ts'
 
 export type IncidentOutcome = 'cured' | 'false' | 'nothingFound' | 'resolved' | 'rejected' | 'unanswered'
 
@@ -39,10 +40,8 @@ export interface AlertSituation {
   readonly followsAlerts?: boolean
 }
 
-const aboutMembers = ({ name }: Alert): boolean =>
-  isOfEtcd(name) && /MembersDown|InsufficientMembers|NoLeader/.test(name)
-const aboutQuota = ({ name }: Alert): boolean => isOfEtcd(name) && name.includes('Quota')
-const aboutSpace = ({ name }: Alert): boolean => isOfEtcd(name) && /Quota|Database/.test(name)
+const isAbout = (subject: 'members' | 'quota' | 'space', { name }: Alert): boolean =>
+  alertsLike(name)?.[subject].test(name) === true
 
 /**
  * Below this share of its quota, a database has ample free space. etcd's own alert fires at 95%, and the alert in
@@ -50,7 +49,6 @@ const aboutSpace = ({ name }: Alert): boolean => isOfEtcd(name) && /Quota|Databa
  */
 const roomyShare = 0.5
 const isRoomy = ({ sizeBytes, quotaBytes }: DatabaseUse): boolean => sizeBytes < roomyShare * quotaBytes
-const ofSpace = new Set(['database-near-quota', 'database-fragmented', 'quota-too-small'])
 
 /**
  * Decides how to respond to a diagnosis. An alert counts as a false positive only if the diagnosis measured what the
@@ -66,7 +64,8 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
     lines: [first, ...state, ...more],
   })
   const ran = done.map(({ runbook }) => runbook)
-  const sizes = alerts.some(aboutSpace) && databases.length > 0 ? [sizesText(databases)] : []
+  const ofSpace = alertsLike(alerts.find((one) => isAbout('space', one))?.name ?? '')
+  const sizes = ofSpace && databases.length > 0 ? [sizesText(databases)] : []
   const ruled =
     target.runbook === undefined ? undefined : { runbook: target.runbook, inputs: target.inputs ?? {} }
   // Do not propose a remedy again if it ran and the finding remains.
@@ -77,7 +76,9 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
       ? { kind: 'cure', cures, lines: [...state, ...more] }
       : { kind: 'person', lines: [...state, ...more] }
   const space =
-    sizes.length > 0 && !followsAlerts && !ruled ? seen.findings.filter(({ code }) => ofSpace.has(code)) : []
+    sizes.length > 0 && !followsAlerts && !ruled
+      ? seen.findings.filter(({ code }) => ofSpace?.spaceFindings.includes(code))
+      : []
   if (healthy && space.length > 0)
     return offer(untried(space.flatMap(({ cures }) => cures)), ...seen.advice.slice(0, 3), ...sizes)
   if (ran.length > 0 && (healthy || (followsAlerts && (alerts.length === 0 || ruled))))
@@ -94,7 +95,9 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
   const needsSpace =
     sizes.length > 0 && databases.some((one) => one.worth || (one.quotaBytes > 0 && !isRoomy(one)))
   const isSpacious = databases.length > 0 && databases.every(isRoomy)
-  const unmeasured = alerts.filter((one) => !aboutMembers(one) && !(aboutQuota(one) && isSpacious))
+  const unmeasured = alerts.filter(
+    (one) => !isAbout('members', one) && !(isAbout('quota', one) && isSpacious),
+  )
   const cannotTell = `can neither confirm nor refute ${alertNames(unmeasured)}`
   if (healthy && hadFault && !needsSpace && !ruled)
     return over(
@@ -113,9 +116,8 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
   const others = followsAlerts ? [] : (seen.findings[0]?.cures.slice(1) ?? [])
   const cures = untried(seen.cure ? [seen.cure, ...others] : [])
   if (cures.length > 0 || !healthy) return offer(cures)
-  // etcd-maintenance keeps 10,000 revisions by default.
-  const inputs = followsAlerts || seen.revision > 10_000 ? {} : { keep: '0' }
-  if (needsSpace) return offer([{ runbook: 'etcd-maintenance', inputs }], ...sizes)
+  if (needsSpace && ofSpace)
+    return offer([ofSpace.freeSpace(followsAlerts ? Infinity : seen.revision)], ...sizes)
   const nothingFound = `The diagnosis finds no fault, but ${cannotTell}. Nothing was started.`
   return { ...over('nothingFound', nothingFound, ...sizes), unmeasured }
 }

@@ -47,9 +47,10 @@ export class PlanSteps {
         with: input.value,
       })
     const { lost, unreachable } = recordOf(answer.output)
-    if (step.uses === 'recover.survey' && lost === true)
+    const { recovery } = this.#lines.start.program.actions[step.uses] ?? {}
+    if (recovery === 'survey' && lost === true)
       this.#lines.unreachable = [unreachable ?? []].flat().map(String)
-    if (step.uses === 'etcd.quorum.check' && lost === true) this.#lines.unreachable ??= []
+    if (recovery === 'check' && lost === true) this.#lines.unreachable ??= []
     const doubt = doubtOf(input) ?? this.#lines.doubt
     this.#lines.setOutput(step, here, answer.output, doubt)
     this.#lines.add(step, here, {

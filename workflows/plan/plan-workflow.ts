@@ -52,7 +52,7 @@ const activities = proxyActivities<Activities>({
 
 /**
  * Plans what a runbook would do if it ran now. Reads from the cluster, changes nothing and holds no lock. Input:
- * `{"runbook": "etcd-migrate-node", "inputs": {"cluster": "demo", …}}`.
+ * `{"runbook": "restart-member", "inputs": {"cluster": "demo", …}}`.
  */
 export async function quoratePlan(request?: Json): Promise<Plan> {
   const progress: { steps: readonly PlannedStep[]; plan?: Plan } = { steps: [] }

@@ -1,21 +1,14 @@
-import { type Person, identityText } from '../../dsl/policy/person.ts'
-import { shownOfRun } from '../../dsl/program/shown-steps.ts'
+import type { Person } from '../../dsl/policy/person.ts'
 import { cached } from '../../dsl/util/cached.ts'
-import { countOf, isoTime, present } from '../../dsl/util/text.ts'
+import { isoTime, present } from '../../dsl/util/text.ts'
 import { item, linesOf, text, textLines, title } from '../../views/run/lines.ts'
 import { type QuestionView, questionView } from '../../views/run/question.ts'
-import {
-  phaseAppearances,
-  situationLines,
-  stepAppearances,
-  stepNotes,
-  reachText,
-} from '../../views/run/run.ts'
+import { stepAppearances, stepNotes } from '../../views/run/run.ts'
 import type { StepView, Waiting } from '../contract/ports.ts'
 import type { RunStatus } from '../contract/run-api.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import { paragraphsOf } from './markdown-lines.ts'
-import { downText } from '../../views/run/headline.ts'
+import { type RunLayout, runLayout } from '../../views/run/layout.ts'
 
 export interface ChecklistInput
   extends Pick<RunStatus, 'title' | 'view' | 'paused' | 'queuedBehind' | 'down'>, Partial<Person> {
@@ -39,29 +32,29 @@ export interface ChecklistInput
  * question. Maximum size is about 40 kB.
  */
 export function checklist(input: ChecklistInput): string {
-  const { view, paused, outcome, consoleUrl, recovery = [], availability = [], outputs = [] } = input
+  const { view, outcome, consoleUrl, recovery = [], availability = [], outputs = [] } = input
   const question = view.waiting && questionView(view.waiting)
-  const { down = [] } = input
+  const layout = runLayout({ ...input, open: true, phase: view.phase, status: input, progress: [] })
   const parts = present([
-    down.length > 0 && outcome === undefined && `**${escaped(downText(down), longText)}**`,
-    `**${escaped(input.title)}**: ${phaseAppearances[view.phase].word}`,
+    ...(outcome === undefined ? paragraphsOf(layout.headline) : []),
+    `**${escaped(layout.title)}**: ${layout.state.word}`,
     ...(question ? paragraphsOf([title(question.title), ...question.lead, text(question.how)]) : []),
     consoleUrl !== undefined &&
       `[${question ? '**Answer in the console**' : 'Open in the console'}](${consoleUrl})`,
     ...(view.waiting && question ? detailsOf(view.waiting, question) : []),
-    ...origin(input),
+    ...origin(layout, input),
     ...paragraphsOf(
       linesOf(
-        input.reach && text(reachText(input.reach)),
-        situationLines(input, true),
+        text(layout.reach),
+        layout.situation,
         textLines(outcome ?? '').slice(0, 12),
         recovery.map((line) => text(line)),
       ),
     ),
-    paused && `To resume it: ${whereToClick} → \`resume\`.`,
+    layout.isPaused && `To resume it: ${whereToClick} → \`resume\`.`,
     ...outputs,
     (outputs.length > 0 || question) && 'Steps:',
-    steps(view.steps).join('\n'),
+    stepLines(layout).join('\n'),
     ...(availability.length > 0
       ? paragraphsOf(['Availability:', ...availability].map((line) => text(line)))
       : []),
@@ -69,12 +62,10 @@ export function checklist(input: ChecklistInput): string {
   return `${parts.join('\n\n')}\n`
 }
 
-function origin({ by, signer, reason, reportUrl }: ChecklistInput): readonly string[] {
-  if (!by) return []
+function origin({ requester }: RunLayout, { reason, reportUrl }: ChecklistInput): readonly string[] {
+  if (requester === '') return []
   const report = reportUrl === undefined ? '' : ` [Report](${reportUrl})`
-  return [
-    `Started by ${escaped(identityText({ by, signer }))}${reason ? `: ${escaped(reason, longText)}` : ''}.${report}`,
-  ]
+  return [`Started by ${escaped(requester)}${reason ? `: ${escaped(reason, longText)}` : ''}.${report}`]
 }
 
 /** The button and menu item on the run's page in the Temporal UI. */
@@ -109,21 +100,10 @@ function detailsOf(waiting: Waiting, { choices, evidence, terms }: QuestionView)
   ]
 }
 
-const before = 15
-const after = 45
-
 /** Renders the steps around the current one, or all steps if there are only a few. */
-function steps(all: readonly StepView[]): readonly string[] {
-  const views = shownOfRun(all)
-  const here = views.findLastIndex(({ status }) => status !== 'pending')
-  const from = Math.max(0, Math.min(here - before, views.length - before - after))
-  const shown = views.slice(from, from + before + after)
-  const rest = views.length - from - shown.length
-  return [
-    ...(from > 0 ? [`- … ${countOf(from, 'earlier step')}`] : []),
-    ...shown.map(line),
-    ...(rest > 0 ? [`- … ${countOf(rest, 'more step')}`] : []),
-  ]
+function stepLines({ steps }: RunLayout): readonly string[] {
+  const { earlier, shown, later } = steps.around(steps.all, 60, 15)
+  return [...earlier.map((note) => `- ${note}`), ...shown.map(line), ...later.map((note) => `- ${note}`)]
 }
 
 /**

@@ -1,4 +1,3 @@
-import { commandsIn } from '../../dsl/program/named-command.ts'
 import { ActivityFailure } from '@temporalio/common'
 import {
   ActivityCancellationType,
@@ -8,6 +7,7 @@ import {
   scheduleActivity,
   sleep,
 } from '@temporalio/workflow'
+import { commandsIn } from '../../dsl/program/named-command.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import { actionErrorTypes, lastSight, stepFailure } from './activity-failure.ts'

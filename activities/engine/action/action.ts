@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { ActionSpec, JsonSchema, PreconditionSpec } from '../../../dsl/program/action-spec.ts'
+import type { ActionSpec, JsonSchema, PreconditionSpec, NameKind } from '../../../dsl/program/action-spec.ts'
 import type { ClusterModel } from '../../../dsl/inventory/cluster-model.ts'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { InventoryText } from '../../../dsl/inventory/inventory-parts.ts'
@@ -7,7 +7,7 @@ import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
 import type { Harm } from '../../../dsl/program/harm.ts'
 import type { Json, RetrySpec } from '../../../dsl/program/program.ts'
-import type { Values } from '../../../dsl/util/json.ts'
+import { type Values, defined } from '../../../dsl/util/json.ts'
 import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows/contract/ports.ts'
 import type { Answer } from '../../common/answer.ts'
 import { InputError } from '../../common/failure.ts'
@@ -15,8 +15,9 @@ import type { HttpAnswer, HttpRequest } from '../../common/http/client.ts'
 import type { ProgramResult, LocalCommand } from '../../common/run-program.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { ServiceChange } from '../../../dsl/inventory/down-members.ts'
+import type { ClusterDiagnosis } from './finding.ts'
 
-/** The clients that the built-in system (etcd) adds to every context, using TypeScript declaration merging. */
+/** The clients that plugins add to every context, using TypeScript declaration merging. */
 // oxlint-disable-next-line typescript/no-empty-object-type, typescript/no-empty-interface -- see above
 export interface SystemClients {}
 
@@ -55,6 +56,7 @@ export interface ActionContext extends SystemClients {
   host(name: string, at?: string): RemoteHost
   /** Returns the status of every member of a cluster of any kind. */
   members(cluster: string): Promise<readonly MemberStatus[]>
+  diagnose(cluster: string, hash: boolean): Promise<ClusterDiagnosis>
   /** Returns the safety rule of a cluster. */
   rule(cluster: string): SafetyRule
   /** Sends an HTTP request from the worker. */
@@ -147,8 +149,6 @@ export interface Action extends ActionSpec {
   readonly service?: ServiceChange
   /** Set for a custom action, which a user defined in a file. */
   readonly ofUser?: true
-  /** For a custom action: the inputs whose values are checked at the start of a run. */
-  readonly names?: Readonly<Record<string, NameKind>>
   /** Validates an input. Throws an `InputError` that lists every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
   /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */
@@ -193,8 +193,6 @@ export interface BoundPrecondition {
   readonly name: string
   readonly check: (context: ActionContext) => Promise<Answer>
 }
-
-export type NameKind = 'host' | 'cluster' | 'member' | 'secret'
 
 /** An action bound to a valid input. */
 export interface PreparedAction {
@@ -256,19 +254,14 @@ export interface DataCopy {
   readonly by: 'backup' | 'member'
 }
 
-export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> extends Pick<
+type Derived =
+  'input' | 'output' | 'timeoutMs' | 'retry' | 'preconditions' | 'names' | 'prepare' | 'bindPrecondition'
+
+export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> extends Omit<
   Action,
-  | 'name'
-  | 'title'
-  | 'doc'
-  | 'effect'
-  | 'subject'
-  | 'example'
-  | 'complete'
-  | 'typedByStep'
-  | 'opaque'
-  | 'service'
+  Derived | 'ofUser'
 > {
+  readonly names?: Readonly<Partial<Record<keyof NoInfer<In>['shape'], NameKind>>> & Action['names']
   readonly input: In
   readonly output: Out
   /** Default 60 s. */
@@ -294,21 +287,15 @@ const effectRetry: RetrySpec = { attempts: 1, intervalMs: 1000, backoff: 2 }
 export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
   definition: Definition<In, Out>,
 ): Action {
-  const { name, title, doc, effect, subject, example, input, output, preconditions = [] } = definition
+  const { name, title, doc, effect, needs, subject, example, input, output, preconditions = [] } = definition
+  const { service, complete, typedByStep, names, unattended, establishes, recovery } = definition
   return Object.freeze({
-    name,
-    title,
-    doc,
-    effect,
-    subject,
-    example,
+    ...{ name, title, doc, effect, needs, subject, example },
+    ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery }),
     input: z.toJSONSchema(input, { io: 'input' }) as JsonSchema,
     output: z.toJSONSchema(output) as JsonSchema,
     timeoutMs: definition.timeoutMs ?? 60_000,
     retry: definition.retry ?? (effect === 'read' ? readRetry : effectRetry),
-    ...(definition.service && { service: definition.service }),
-    ...(definition.complete && { complete: definition.complete }),
-    ...(definition.typedByStep && { typedByStep: definition.typedByStep }),
     // If the step declares the output type, the step also defines what the action does.
     ...((definition.opaque ?? definition.typedByStep) && { opaque: true as const }),
     ...(preconditions.length > 0 && { preconditions: preconditions.map(specOf) }),

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { down, sampleSurvey, wiped } from '../../../test/support/samples/survey.ts'
 import { diagnose } from '../../etcd/rules/diagnose.ts'
 import { checkRemedies } from './check-remedies.ts'
-import { adviceOf } from '../../etcd/survey/survey.ts'
+import { adviceOf } from './advice.ts'
 
 const findings = diagnose(
   sampleSurvey({ member: { 'etcd-2': down }, host: { h2: wiped }, database: { 'etcd-1': { worth: true } } }),

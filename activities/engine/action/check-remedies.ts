@@ -1,8 +1,18 @@
-import { manualRemedy } from '../../etcd/messages/explain.ts'
-import { type Finding, type FindingRemedy, sentences } from '../../etcd/messages/finding.ts'
+import { type Finding, type FindingRemedy, sentences, manualRemedy } from './finding.ts'
+import type { ActionContext } from './action.ts'
 
 /** Plans a runbook. Returns why it would be refused, or `undefined` if its plan is accepted. */
 type TryPlan = (remedy: FindingRemedy) => Promise<string | undefined>
+
+/** Checks the remedies with the worker's planner, if there is one. */
+export async function planRemedies(found: readonly Finding[], cluster: string, context: ActionContext) {
+  const { tryPlan, progress } = context
+  if (!tryPlan) return found
+  return checkRemedies(found, ({ runbook, inputs }) => {
+    progress({ text: `found ${found[0]?.code}; checking the plan of ${runbook}` })
+    return tryPlan(runbook, { cluster, ...inputs })
+  })
+}
 
 /**
  * Selects, for each finding, the first remedy whose plan is accepted. If none is accepted, the finding gets no

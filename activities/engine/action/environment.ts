@@ -6,8 +6,12 @@ import type { ClusterKind } from './kind.ts'
 import type { ChangeRecord } from './preview-context.ts'
 import type { Recorder, RecordPort } from './record.ts'
 
+/** The connections that plugins add for their work outside actions, using TypeScript declaration merging. */
+// oxlint-disable-next-line typescript/no-empty-object-type, typescript/no-empty-interface -- see above
+export interface SystemPools {}
+
 /** The connections, inventory and audit log shared by all actions in a worker. */
-export interface Environment {
+export interface Environment extends SystemPools {
   /** Rereads the inventory on every call, so that edits take effect immediately. */
   inventory(): Promise<Inventory>
   readonly shared?: SharedInventory | undefined
@@ -18,27 +22,30 @@ export interface Environment {
   readonly recordWaitMs?: number | undefined
   /** Returns the connections to an inventory's hosts. Connections are reused until the host settings change. */
   hosts(inventory: Inventory): Hosts
-  readonly system: BuiltInSystem
+  readonly connections: readonly SystemConnections[]
   readonly http: SendHttp
-  /** Custom cluster kinds by name. Each call rereads the file. Throws `InputError`. */
+  /** Cluster kinds by name. For a custom kind, each call rereads the file. Throws `InputError`. */
   readonly kinds: ReadonlyMap<string, () => ClusterKind>
   /** Closes all connections. */
   close(): Promise<void>
 }
 
-/**
- * The system (etcd) that a cluster runs if the inventory specifies no kind. The engine depends only on this interface.
- */
-export interface BuiltInSystem {
-  readonly name: string
-  readonly kind: ClusterKind
+export interface SystemConnections {
+  readonly pools: Partial<SystemPools>
   /** Returns clients that record each change before sending it. */
-  clients(inventory: Inventory, recorder: Recorder): SystemClients
+  clients(inventory: Inventory, recorder: Recorder): Partial<SystemClients>
   /** Returns clients that collect changes instead of sending them. */
-  previewClients(inventory: Inventory, record: ChangeRecord): SystemClients
+  previewClients(inventory: Inventory, record: ChangeRecord): Partial<SystemClients>
   /**
    * Returns a command observer that copies whatever a command needs to the host and then calls `observer`. The hosts in
-   * `bare` do not have this observer. `at` is an alternative address of the host.
+   * `bare` do not have this observer.
    */
-  prepareCommands(bare: ActionContext, observer?: CommandObserver): (at?: string) => CommandObserver
+  prepareCommands(bare: ActionContext, observer: ObserverAt): ObserverAt
+  close(): void
 }
+
+/** `at` is an alternative address of the host. */
+export type ObserverAt = (at?: string) => CommandObserver | undefined
+
+/** Joins the parts that the plugins have added to an interface. */
+export const joined = <Whole>(parts: readonly Partial<Whole>[]): Whole => Object.assign({}, ...parts)

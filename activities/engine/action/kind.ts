@@ -4,6 +4,7 @@ import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
 import type { GuardName } from '../../../dsl/policy/guards.ts'
 import type { ClusterSnapshot } from '../../../workflows/contract/plan.ts'
 import type { ActionContext, Disruption, Pause, Removal, DataCopy } from './action.ts'
+import type { ClusterDiagnosis } from './finding.ts'
 
 /** The reason why a guard refuses an action. */
 export interface Refusal {
@@ -27,6 +28,8 @@ export interface ClusterKind {
   guardDataCopy(context: ActionContext, taking: DataCopy): Promise<readonly Refusal[]>
   /** Checks that quorum really is lost before a runbook with `quorum: lost` takes a disruptive or destructive step. */
   guardQuorumLost(context: ActionContext, cluster: string): Promise<readonly Refusal[]>
+  /** Finds what is wrong. `hash` also compares the members' data, where the system can. */
+  diagnose(context: ActionContext, cluster: Cluster, hash: boolean): Promise<ClusterDiagnosis>
   /** Returns the cluster state used for planning, including unreachable members. */
   snapshot(context: ActionContext, cluster: Cluster): Promise<ClusterSnapshot>
   /** Returns the status of every member, for display to users who are watching a run. */

@@ -7,7 +7,7 @@ import { type Action, defineAction, type Definition } from './action.ts'
 
 type PureDefinition<In extends z.ZodObject, Out extends z.ZodObject> = Pick<
   Definition<In, Out>,
-  'name' | 'title' | 'doc' | 'subject' | 'input' | 'output' | 'example'
+  'name' | 'title' | 'doc' | 'subject' | 'input' | 'output' | 'example' | 'names'
 > & { readonly compute: (input: z.output<In>) => z.output<Out> }
 
 /**
@@ -22,6 +22,7 @@ export function definePureAction<In extends z.ZodObject, Out extends z.ZodObject
   return defineAction({
     ...definition,
     effect: 'read',
+    needs: [],
     example: filled(definition.example),
     complete: (given, input) => ({
       ...fieldsOf(asJson(compute(definition.input.parse(filled(input))))),

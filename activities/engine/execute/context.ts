@@ -2,11 +2,12 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { atAddress, type HostScope } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { ActionContext } from '../action/action.ts'
-import type { Environment } from '../action/environment.ts'
+import type { Environment, ObserverAt } from '../action/environment.ts'
 import { kindOf } from './kind-of.ts'
+import { defined } from '../../../dsl/util/json.ts'
 
 /** The parts of a context that differ between running an action and planning it. */
-export type OwnParts = Omit<ActionContext, 'host' | 'runs' | 'rule' | 'members'>
+export type OwnParts = Omit<ActionContext, 'host' | 'runs' | 'rule' | 'members' | 'diagnose'>
 
 /** Adds the hosts, clusters and recorded runs to a context. `wrap` is applied to each host that the action uses. */
 export function completeContext(
@@ -21,10 +22,15 @@ export function completeContext(
   const context: ActionContext = {
     ...own,
     runs: environment.runs,
-    host: (name, at) => wrap(hostOf(name, at, { ...scope, onCommand: withPrograms(at) })),
+    host: (name, at) => wrap(hostOf(name, at, { ...scope, ...defined({ onCommand: withPrograms(at) }) })),
     rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
     members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
+    diagnose: (name, hash) =>
+      kindOf(environment, inventory, name).diagnose(context, clusterNamed(inventory, name), hash),
   }
-  const withPrograms = environment.system.prepareCommands({ ...context, host: hostOf }, scope.onCommand)
+  const withPrograms = environment.connections.reduce<ObserverAt>(
+    (observer, one) => one.prepareCommands({ ...context, host: hostOf }, observer),
+    () => scope.onCommand,
+  )
   return context
 }

@@ -13,7 +13,7 @@ import type {
 } from '../action/action.ts'
 import { runProgram } from '../../common/run-program.ts'
 import { asJson } from '../../common/as-json.ts'
-import type { Environment } from '../action/environment.ts'
+import { type Environment, joined } from '../action/environment.ts'
 import type { Refusal } from '../action/kind.ts'
 import {
   ActionError,
@@ -358,7 +358,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
         },
       },
     },
-    ...environment.system.clients(inventory, recorder),
+    ...joined(environment.connections.map((one) => one.clients(inventory, recorder))),
   }
   const onCommand = commandObserver(recorder, action)
   return completeContext(environment, own, { attempt: attempt.id, repeated, signal, onCommand })

@@ -19,7 +19,7 @@ export async function runGuards(
   action: Pick<Action, 'effect'>,
   { disrupts, copiesData }: PreparedAction,
   context: ActionContext,
-  environment: Pick<Environment, 'kinds' | 'system'>,
+  environment: Pick<Environment, 'kinds'>,
 ): Promise<readonly Refusal[]> {
   const kind = (name: string) => kindOf(environment, context.inventory, name)
   if (context.quorum === 'lost') {

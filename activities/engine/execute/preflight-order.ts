@@ -11,12 +11,12 @@ export function checkableNow(
   catalogue: Catalogue,
 ): readonly PreconditionSpec[] {
   const { preconditions = [] } = catalogue.get(change.action ?? '') ?? {}
-  return preconditions.filter(({ inputs, establishedBy, onAnyHost }) => {
+  return preconditions.filter(({ name, inputs, establishedBy, onAnyHost }) => {
     if (inputs.some((field) => change.unknown.includes(field))) return false
     const hosts = hostsIn(change, inputs)
     return !earlier.some((one) => {
-      const isOpaque = one.action === undefined || catalogue.get(one.action)?.opaque === true
-      if (!isOpaque && !establishedBy.includes(one.action ?? '')) return false
+      const { opaque = one.action === undefined, establishes } = catalogue.get(one.action ?? '') ?? {}
+      if (!opaque && !establishes?.includes(name) && !establishedBy.includes(one.action ?? '')) return false
       return onAnyHost === true || mayOverlap(hosts, changedHosts(one))
     })
   })

@@ -6,7 +6,7 @@ import { type ClusterModel, memberStopped } from '../../../dsl/inventory/cluster
 import type { Preview, PreviewRequest } from '../../../workflows/contract/plan.ts'
 import type { StepProblem } from '../../../workflows/contract/ports.ts'
 import type { Action, ActionContext, PreparedAction } from '../action/action.ts'
-import type { BuiltInSystem, Environment } from '../action/environment.ts'
+import type { Environment, SystemConnections } from '../action/environment.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
 import { asJson } from '../../common/as-json.ts'
 import { classifyError, kinds } from './execute.ts'
@@ -76,11 +76,12 @@ function withoutClients(environment: Environment): Environment {
   const refuse = () => {
     throw new ActionError('The cluster cannot be queried until it has been recovered.')
   }
-  const previewClients: BuiltInSystem['previewClients'] = (...given) => {
-    const clients = environment.system.previewClients(...given)
-    return { ...clients, ...Object.fromEntries(Object.keys(clients).map((name) => [name, refuse])) }
-  }
-  return { ...environment, system: { ...environment.system, previewClients } }
+  const connections = environment.connections.map((one): SystemConnections => ({
+    ...one,
+    previewClients: (...given) =>
+      Object.fromEntries(Object.keys(one.previewClients(...given)).map((name) => [name, refuse])),
+  }))
+  return { ...environment, connections }
 }
 
 /** Predicts the cluster state after the action, or while the action keeps a member out of service. */

@@ -20,6 +20,8 @@ export const backup = defineAction({
   title: 'take a verified snapshot',
   doc: "Takes a snapshot from a healthy voting member whose data matches the majority. The snapshot is saved on that member's host or on a spare. Prefers followers to the leader, and picks the member with the least lag. The snapshot counts as a backup only after its embedded SHA-256 is verified and `etcdutl snapshot status` succeeds. Stores the backup in every backup destination in the inventory. If no destination is configured, uses backups/ in the host's work directory. One successful destination is enough; `missed` lists the destinations that failed. A copy in a bucket is verified by reading it back. A backup that goes to another host or a bucket, or is encrypted with age, is streamed through the worker's memory and never written to the worker's disk. If etcd does not authorize the member's own certificate to take a snapshot, the worker requests the snapshot instead. Writes a manifest next to the backup, which includes the member's settings without secrets.",
   effect: 'change',
+  needs: ['api', 'host'],
+  unattended: true,
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to back up'),

@@ -1,4 +1,4 @@
-import { clientUrl, type Cluster, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { readPassword } from '../client/token.ts'
@@ -10,6 +10,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { askScript } from '../host/ask.ts'
 import { answerOf } from '../../common/answer-of.ts'
+import { clientUrl, type EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The credentials for running etcdctl on a member's host. */
 export interface EtcdctlAccess {

@@ -9,6 +9,7 @@ export const backupList = defineAction({
   title: 'list the backups',
   doc: "Lists the backups of a cluster, newest first. Searches all backup destinations in the inventory and the work directories of the cluster's hosts. Reads the newest backups in full and verifies them against their manifests. For backups with the same cluster ID, a higher revision counts as newer.",
   effect: 'read',
+  needs: ['host'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { StoreDestination } from '../../../dsl/inventory/backup-settings.ts'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { allOf, type Answer, unknown, yes } from '../../common/answer.ts'
@@ -16,6 +16,7 @@ import { pathIn } from './files.ts'
 import { ownDirectory, writableDestinations } from './store.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
 import { etcdHost } from '../host/etcd-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 type OfCluster = Pick<Backing, 'cluster'>
 

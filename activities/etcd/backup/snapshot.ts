@@ -1,4 +1,4 @@
-import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -19,6 +19,7 @@ import { hex32, lineOf, snapshotFacts } from './snapshot-script.ts'
 import { pipeTo } from '../../host/ssh/streams.ts'
 import { streamOf } from './unpack.ts'
 import { sha256Of } from './files.ts'
+import { clientUrl } from '../../../dsl/etcd/layout.ts'
 
 /** A verified snapshot on the host that took it. */
 export type TakenSnapshot = Awaited<ReturnType<typeof takeSnapshot>>

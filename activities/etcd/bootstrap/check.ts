@@ -64,6 +64,7 @@ export const bootstrapCheck = defineAction({
   title: 'check new cluster prerequisites',
   doc: "Checks whether a new cluster can be created as described in the inventory. Hosts, including spares, must not be running etcd or have any data. Ports must be free and clocks must be in sync. The etcd binaries must be installed or available to upload. Certificates must be valid for each host's address. If etcd is installed, also uses a temporary listener to check that all hosts can reach each other's peer port. Reports each problem and how to fix it. Generates the token of the new cluster and the configuration of every member. Changes nothing.",
   effect: 'read',
+  needs: ['host'],
   subject: ['cluster'],
   input,
   output: z.strictObject({

@@ -13,6 +13,7 @@ export const bootstrapDns = defineAction({
   title: 'check that DNS matches the members',
   doc: "Checks the SRV records that etcd uses to discover the peer URLs of a new cluster: _etcd-server-ssl._tcp or _etcd-server._tcp in the domain. Each member's host queries its own name servers. The records must list exactly the members in the inventory, with their addresses and ports, and every target must resolve. Changes nothing.",
   effect: 'read',
+  needs: ['host'],
   subject: ['domain', 'cluster'],
   input: newCluster.extend({
     domain: z.string().describe('The domain with the SRV records'),

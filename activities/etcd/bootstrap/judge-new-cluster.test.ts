@@ -1,9 +1,10 @@
 import { expect, test } from '@jest/globals'
-import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type BareHost, judgeNewCluster, type NewCluster, type Seen } from './judge-new-cluster.ts'
 import type { Answer } from '../../common/answer.ts'
 import type { DataDirectory } from '../host/data-directories.ts'
 import { isUnused, type BootstrapFacts } from './preconditions.ts'
+import { type EtcdLayout, noAfterSteps } from '../../../dsl/etcd/layout.ts'
 
 const layout: EtcdLayout = {
   scheme: 'http',

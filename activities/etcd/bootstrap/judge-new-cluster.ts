@@ -10,10 +10,11 @@ import {
   whyTooFull,
   whyUnwritable,
 } from '../host/target-host.ts'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { imageAllows } from '../upgrade/next-version.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { serviceManager } from '../managers/manager.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Certificates must be valid for at least one more day. */
 const dayMs = 86_400_000

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { SrvRecord } from '../../host/inspect/srv-records.ts'
 import { judgeRecords, type RecordsSeen } from './judge-records.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const member = (name: string, address: string) => {
   const layout: EtcdLayout = {

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
-import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings } from './plan.ts'
+import { type EtcdLayout, noAfterSteps } from '../../../dsl/etcd/layout.ts'
 
 const layout = (address: string, scheme: EtcdLayout['scheme']): EtcdLayout => ({
   scheme,

@@ -1,7 +1,8 @@
-import { type Cluster, clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { initialClusterText } from '../config/member-settings.ts'
 import { mapValues } from '../../../dsl/util/json.ts'
+import { clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 /** How the members of a new cluster discover each other. */
 export type PeerDiscovery =

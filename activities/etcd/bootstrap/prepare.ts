@@ -18,6 +18,7 @@ export const bootstrapPrepare = defineAction({
   title: 'prepare the hosts for a new cluster',
   doc: "Creates what etcd needs for its first start on every member's host: the user, an empty data directory with mode 0700, the parent of a separate WAL directory and the configuration directory. Also creates binDir as a symbolic link to the version's directory. Uploads the certificates if `pkiFrom` is set; the keys are readable only by the etcd user. Leaves anything that already exists unchanged. Keeps a copy of each certificate file that it replaces.",
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['cluster'],
   input: newCluster.extend({
     version: z.string().default('').describe('The version to link binDir to, if binDir does not exist'),

@@ -10,6 +10,7 @@ export const bootstrapNetwork = defineAction({
   title: 'check connectivity between the hosts',
   doc: "Checks that every member's host can connect to the peer port of every other host, using a temporary listener on each. etcd must be installed on the hosts but not yet running. Changes nothing.",
   effect: 'read',
+  needs: ['host'],
   subject: ['cluster'],
   input: newCluster,
   output: z.strictObject({

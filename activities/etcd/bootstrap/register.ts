@@ -10,6 +10,9 @@ export const bootstrapRegister = defineAction({
   title: 'register the cluster with the discovery service',
   doc: 'Registers a new cluster with its etcd discovery service before the first member starts. Writes the number of members to /_etcd/registry/TOKEN/_config/size.',
   effect: 'change',
+  needs: ['api'],
+  names: { registry: 'cluster' },
+  establishes: ['inventory-editable'],
   subject: ['registry', 'cluster'],
   input: z.strictObject({
     registry: z.string().describe('The inventory cluster that acts as the discovery service'),

@@ -15,6 +15,7 @@ export const bootstrapStart = defineAction({
   title: 'start all members of a new cluster at once',
   doc: "Starts etcd without data on every member's host at the same time, because the members of a new cluster wait for each other. Safe to retry.",
   effect: 'change',
+  needs: ['api', 'host', 'process'],
   subject: ['cluster'],
   input: newCluster,
   output: z.strictObject({

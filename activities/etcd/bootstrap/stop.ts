@@ -20,6 +20,7 @@ export const bootstrapStop = defineAction({
   title: 'roll back a new cluster',
   doc: 'Reverts etcd.bootstrap.start: stops the members that this run started without data, fences them and moves their data directories aside. Does not touch other hosts.',
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster that this run started creating') }),
   output: z.strictObject({

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { settingsIn, withSettings } from '../config/config-file.ts'
 import { unitText } from './unit-text.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const layout = (over: Partial<EtcdLayout> = {}): EtcdLayout => ({
   scheme: 'http',

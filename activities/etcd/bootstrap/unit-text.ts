@@ -1,4 +1,4 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Returns a systemd unit for a member. The unit waits for etcd to report readiness, restarts etcd on failure, protects

@@ -21,6 +21,7 @@ export const bootstrapUnit = defineAction({
   title: 'install a systemd unit for etcd',
   doc: "Installs a systemd unit for etcd on every member's host and every spare listed in `users`. Skips hosts that do not use systemd or already have a unit with the same name. The unit restarts etcd on failure and runs etcd with minimal privileges. Does not change an existing unit.",
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['cluster'],
   input: newCluster.extend({
     users: z.record(z.string(), z.string()).describe('The user that etcd runs as, by host').default({}),
@@ -61,6 +62,7 @@ export const bootstrapUnitRemove = defineAction({
   title: 'remove the systemd units',
   doc: 'Reverts etcd.bootstrap.unit: removes only the etcd units that this run installed.',
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['cluster'],
   input: newCluster,
   output: z.strictObject({ done: z.boolean().describe('Always true') }),

@@ -7,32 +7,9 @@ import { bucketsOf } from '../backup/bucket.ts'
 import type { DestinationContext } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import { backupLocations, findBackups } from '../backup/store.ts'
-import type { EtcdEnvironment } from '../client/environment.ts'
 import { chainDestinations, mayContinue } from './chain.ts'
 import { DestinationKeeper } from './place-keeper.ts'
-
-/**
- * The time up to which each destination has stored every change, keyed by host. A destination is omitted until its
- * changes have a known base snapshot.
- */
-export type CompleteUntilTimes = Readonly<Record<string, number>>
-
-export interface ContinuousPorts {
-  readonly environment: Pick<EtcdEnvironment, 'inventory' | 'hosts' | 'etcd'>
-  readonly signal: AbortSignal
-  /** Called every second. */
-  onProgress(whole: CompleteUntilTimes): void
-  /** Called repeatedly while a problem persists. `problem` is a key that is unique within the cluster. */
-  raise(problem: string, text: string): void
-  /** True while a run holds the cluster's lock. */
-  isLocked(): Promise<boolean>
-  /** Called repeatedly while the problem is absent. */
-  resolve(problem: string, text: string): void
-  /** False while another worker may be handling the cluster. In that case, this worker only stores changes. */
-  isAlone(): boolean
-  /** Starts an etcd-backup run. Returns false if another run is active on the cluster. */
-  takeSnapshot(reason: string): Promise<boolean>
-}
+import type { CompleteUntilTimes, ContinuousPorts } from '../../engine/action/background.ts'
 
 const lookEveryMs = 5000
 const upkeepEveryMs = 60_000

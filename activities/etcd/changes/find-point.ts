@@ -45,6 +45,7 @@ export const backupPoint = defineAction({
   title: 'find the restore point',
   doc: "Finds the latest restore point at or before a time or revision, or the latest restore point overall. A time refers to the timeline that was active at that time. A revision refers to the history of the cluster's current data. With continuous backup, refuses a time that the stored changes do not cover, and reports the nearest restorable times. Reads the preceding snapshot and every continuous backup segment up to the restore point. A segment is unusable if it is missing, is damaged or conflicts with another segment. Refuses if a required segment is unusable in every backup destination. If no time or revision is given, the restore point ends just before that segment instead.",
   effect: 'read',
+  needs: ['host'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -17,6 +17,7 @@ export const inventoryLeftOut = defineAction({
   title: 'check which left-out hosts are back',
   doc: 'Checks every host listed under leftOut in the inventory. These hosts were left out of the cluster because they were unreachable. Reports which hosts are reachable over SSH again, and which now run etcd or hold data for a different cluster. Also reports other hosts whose fence is damaged. Makes no changes.',
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({

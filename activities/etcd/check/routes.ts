@@ -1,11 +1,11 @@
-import type { EtcdEnvironment } from '../client/environment.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import type { Environment } from '../../engine/action/environment.ts'
 
 /** The route that this machine uses to reach a member. */
 export type MemberRoute = Awaited<ReturnType<typeof findRoutes>>[number]
 
 /** Returns the route used by the most recent call to each member; `none` if it made no connection. */
-export async function findRoutes(environment: EtcdEnvironment, name: string) {
+export async function findRoutes(environment: Environment, name: string) {
   const cluster = clusterNamed(await environment.inventory(), name)
   const etcd = environment.etcd.cluster(cluster)
   return Object.entries(cluster.members).map(([member, host]) => {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { TimeoutError } from './pages.ts'
 import { jsonIn } from '../../common/as-json.ts'
+import { clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Returns the cluster version as one member sees it, or `undefined` if the member does not respond. The cluster

@@ -1,7 +1,6 @@
 import { connect, createServer, type Socket } from 'node:net'
 import { Duplex, PassThrough } from 'node:stream'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { clientUrl } from '../../../dsl/inventory/inventory.ts'
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { openChannel } from './channel.ts'
 import type { EtcdEndpoint } from './cluster.ts'
@@ -10,6 +9,7 @@ import { writeKey } from '../../../test/support/etcd3-requests.ts'
 import { createEtcdPool, type EtcdPool } from './pool.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
+import { clientUrl } from '../../../dsl/etcd/layout.ts'
 
 let etcd: EtcdProcesses
 let pool: EtcdPool

@@ -10,9 +10,10 @@ declare module '../../engine/action/action.ts' {
   }
 }
 
-/** An environment with channels to etcd members, for code that queries them outside an action. */
-export interface EtcdEnvironment extends Environment {
-  readonly etcd: EtcdPool
+declare module '../../engine/action/environment.ts' {
+  interface SystemPools {
+    readonly etcd: EtcdPool
+  }
 }
 
 /**

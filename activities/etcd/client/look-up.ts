@@ -1,6 +1,7 @@
-import type { Cluster, EtcdLayout, Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { InputError } from '../../common/failure.ts'
 import { clusterNamed, onHost } from '../../common/look-up.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Returns the named cluster. Throws `InputError` if it is not an etcd cluster. */
 export function etcdClusterNamed(inventory: Inventory, name: string): Cluster {

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { EtcdMember, Membership } from './answers.ts'
@@ -8,6 +8,7 @@ import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { ifAnswered } from './errors.ts'
 import { mainCluster } from './main-cluster.ts'
 import { withKnownNames } from './member-names.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The membership returned by a linearizable read on one host. */
 export interface HostMembership {

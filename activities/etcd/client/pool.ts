@@ -1,5 +1,5 @@
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
-import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from './look-up.ts'
 import { type Channel, openChannel } from './channel.ts'
 import type { ChangeObserver, EtcdCluster } from './cluster.ts'
@@ -10,6 +10,7 @@ import { tlsSource } from './tls-files.ts'
 import { tokenKeeper, withToken } from './token.ts'
 import { createDialer, type MemberDialer } from './way.ts'
 import type { OwnHost } from '../../host/ssh/own-host.ts'
+import { clientUrl } from '../../../dsl/etcd/layout.ts'
 
 /** A worker's channels to etcd members. Each is opened on first use and stays open until the pool is closed. */
 export interface EtcdPool {

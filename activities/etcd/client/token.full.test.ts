@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { type Cluster, clientUrl, type EtcdAuth, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster, ClientAuth } from '../../../dsl/inventory/inventory.ts'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
@@ -12,10 +12,11 @@ import type { EtcdEndpoint } from './cluster.ts'
 import { openChannel } from './channel.ts'
 import { createEtcdPool } from './pool.ts'
 import { tokenKeeper } from './token.ts'
+import { clientUrl, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 let etcd: EtcdProcesses
 let directory: string
-const auth: EtcdAuth = { user: 'root', password: 'env:QUORATE_TEST_PASSWORD' }
+const auth: ClientAuth = { user: 'root', password: 'env:QUORATE_TEST_PASSWORD' }
 
 beforeAll(async () => {
   process.env['QUORATE_TEST_PASSWORD'] = 'secret'
@@ -44,7 +45,7 @@ async function enableAuth(cluster: EtcdProcesses): Promise<void> {
 }
 
 async function withPool<Value>(
-  given: EtcdAuth | undefined,
+  given: ClientAuth | undefined,
   use: (at: (host: string) => EtcdEndpoint) => Promise<Value>,
 ): Promise<Value> {
   const pool = createEtcdPool()

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { EtcdAuth } from '../../../dsl/inventory/inventory.ts'
+import type { ClientAuth } from '../../../dsl/inventory/inventory.ts'
 import { type Channel, type ChannelCall, isShort, onlyReads } from './channel.ts'
 import { EtcdError } from './errors.ts'
 import { typedClients } from './typed-clients.ts'
@@ -15,7 +15,7 @@ export type TokenKeeper = ReturnType<typeof tokenKeeper>
 type Limit = Pick<ChannelCall, 'timeoutMs' | 'patient'>
 
 /** `others` returns the open channels to the cluster's members. */
-export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => readonly Channel[]) {
+export function tokenKeeper(cluster: string, auth: ClientAuth, others: () => readonly Channel[]) {
   const tokens = new Map<Channel, string>()
   const pending = new Map<Channel, Promise<string>>()
   let latest: string | undefined
@@ -142,5 +142,5 @@ async function tokenFrom(
 }
 
 /** Reads the password of a cluster's user. See `resolveSecret`. */
-export const readPassword = (cluster: string, auth: EtcdAuth): Promise<string> =>
+export const readPassword = (cluster: string, auth: ClientAuth): Promise<string> =>
   resolveSecret(auth.password, `clusters.${cluster}.auth.password in the inventory`)

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { certificateProblems, expiryOf, isSignedBy } from '../../host/inspect/judge-certificate.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -8,6 +8,7 @@ import { type Named, peersUseTls, renamedPath, tlsPaths, isTlsPath, usesTls } fr
 import { askScript } from '../host/ask.ts'
 import { problemsOf } from '../../common/problems.ts'
 import type { SettingValues } from '../settings/settings-text.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 interface TlsSources {
   readonly to: Named

@@ -1,4 +1,3 @@
-import type { EtcdConfig, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { environmentSettings, sourcedSettings } from '../settings/environment-file.ts'
@@ -20,6 +19,7 @@ import { withYamlSettings, yamlSettings } from '../settings/yaml-settings.ts'
 import { isManifest, notWritten } from '../settings/is-manifest.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { askScript } from '../host/ask.ts'
+import type { EtcdConfig, EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /**
  * The format of a configuration file. An environment file is `sourced` if a shell reads it instead of systemd. In every

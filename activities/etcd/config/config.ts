@@ -30,6 +30,8 @@ export const configWrite = defineAction({
   title: "write etcd's configuration",
   doc: "Writes a member's configuration on a host, in the format specified in the inventory: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file. If the host has no file, starts from the file on the `from` host and copies that file's mode and owner. Sets the name, the URLs, the initial cluster, and the data and WAL directories as etcd sees them on that host. URLs keep their schemes and any additional ports. The peer URLs are taken from the member's entry in the initial cluster. Settings that must match on all members are copied from the `from` host. For a static pod on a host with no etcd certificates, generates the certificates with kubeadm on another member's host. Preserves certificates, the token, all other settings and comments. Saves a copy of the previous file for etcd.config.restore.",
   effect: 'change',
+  needs: ['host', 'process'],
+  names: { from: 'host' },
   subject: ['host', 'member'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
@@ -73,6 +75,7 @@ export const configSet = defineAction({
   title: "change settings in etcd's configuration",
   doc: "Changes the given settings in etcd's configuration on a host and preserves all others. The changes take effect the next time etcd starts. Saves a copy of the previous file for etcd.config.restore.",
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['host', 'cluster'],
   input: onHostInput.extend({ settings }),
   output: written.extend({
@@ -95,6 +98,7 @@ export const configRestore = defineAction({
   title: "restore etcd's previous config file",
   doc: 'Restores the configuration file that was on the host before this run changed it. Removes the file if this run created it. Does nothing if this run did not change the file.',
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['host', 'cluster'],
   input: onHostInput,
   output: z.strictObject({ path: z.string().describe('Path of the configuration file') }),

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { listenUrls } from './listen-urls.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const layout = (address: string, more: Partial<EtcdLayout> = {}): EtcdLayout => ({
   scheme: 'https',

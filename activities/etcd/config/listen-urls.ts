@@ -1,8 +1,8 @@
 import { isIP } from 'node:net'
 import { comparable, isLoopback } from '../../../dsl/util/address.ts'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { sideOf } from './member-urls.ts'
 import { type Url, isEverywhere, parseUrl, urlText, urlsIn } from '../settings/urls.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The source and target hosts for converting listen URLs. */
 export interface Moved {

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { judgeLog } from './log-place.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const layout: EtcdLayout = {
   scheme: 'http',

@@ -1,8 +1,8 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { logOf } from '../host/names.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type Mounts, readMounts, pathSeen } from './mounts.ts'
 import type { SettingValues } from '../settings/settings-text.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Compares the WAL directory with the inventory. Returns a message if they differ, otherwise "". */
 export async function whyLogElsewhere(

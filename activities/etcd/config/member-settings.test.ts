@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { initialClusterText, memberSettings } from './member-settings.ts'
 import { carriedOver, renamedPath } from './model-settings.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const layout = (address: string): EtcdLayout => ({
   scheme: 'http',

@@ -1,9 +1,9 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { listenUrls, peerListenUrls } from './listen-urls.ts'
 import { movedMemberUrls } from './member-urls.ts'
 import { type Mounts, pathSeen } from './mounts.ts'
 import type { SettingChanges, SettingValues } from '../settings/settings-text.ts'
 import { urlsIn } from '../settings/urls.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 interface MemberSettings {
   readonly member: string

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { memberSettings } from './member-settings.ts'
 import { movedMemberUrls, newPeerUrl } from './member-urls.ts'
 import { urlsIn } from '../settings/urls.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const at = (address: string, more: Partial<EtcdLayout> = {}): EtcdLayout => ({
   scheme: 'https',

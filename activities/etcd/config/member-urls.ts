@@ -1,10 +1,11 @@
 import { isIP } from 'node:net'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readWrittenSettings } from './settings-on-host.ts'
 import { type Url, parseUrl, urlText, urlsIn } from '../settings/urls.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** A member's location before and after a change. */
 export interface UrlMove {

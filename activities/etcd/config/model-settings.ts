@@ -1,5 +1,5 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { SettingValues } from '../settings/settings-text.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** A host's name and its etcd layout. */
 export interface Named {

@@ -1,4 +1,3 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from '../managers/manager.ts'
@@ -6,6 +5,7 @@ import { isTlsPath } from './model-settings.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
 import type { SettingValues } from '../settings/settings-text.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** A container's mounts, as a map from host path to container path. */
 export type Mounts = NonNullable<EtcdLayout['mounts']>

@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { jsonIn } from '../../common/as-json.ts'
 import { attempt } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { readSettings } from './settings-on-host.ts'
+import { type EtcdLayout, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 export type PeerMember = Pick<EtcdMember, 'name' | 'peerUrls' | 'clientUrls' | 'isLearner'>
 

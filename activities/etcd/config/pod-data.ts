@@ -1,9 +1,9 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { naming, readConfig } from './config-file.ts'
 import { podMounts, podSettings } from './static-pod.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Checks that a static pod stores its data in the directory specified in the inventory. Passes if the host has no

@@ -1,10 +1,10 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { isClusterWide, isTlsSetting, peersUseTls } from './model-settings.ts'
 import { valuesOf, type SettingValues, type FoundSettings } from '../settings/settings-text.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { attemptSettings } from './config-file.ts'
 import { readRunningSettings } from './running-etcd.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Returns the settings that the service manager adds to those in the host's configuration file. */
 export async function readServiceSettings(

@@ -1,4 +1,3 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { runDifferences } from './as-run.ts'
 import { formatOf, naming, readConfig, settingsFound } from './config-file.ts'
@@ -9,6 +8,7 @@ import { withServiceTls } from './service-settings.ts'
 import { valuesOf, type SettingValues, type FoundSettings } from '../settings/settings-text.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
 import { problemsOf } from '../../common/problems.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Reads the settings in a host's file, with certificate and key paths converted to host paths. Returns `undefined` if

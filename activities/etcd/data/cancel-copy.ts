@@ -11,6 +11,7 @@ export const cancelCopy = defineAction({
   title: "remove the copy's temporary SSH key",
   doc: 'Removes the temporary key that an interrupted dir.copy of this run left in authorized_keys, for example because the host lost power. The copied files stay until etcd-clean-up removes them. An unreachable host does not fail the step, because the key can only run the copy receiver and expires after two hours.',
   effect: 'change',
+  needs: ['host'],
   subject: ['to', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster that the data belongs to'),

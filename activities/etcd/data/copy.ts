@@ -27,6 +27,8 @@ export const copy = defineAction({
   title: 'copy the data directory',
   doc: "Copies a host's data directory to DATADIR.quorate-RUN on another host, or to DATADIR/.quorate-RUN if the data directory there is a mount point. A separate write-ahead log directory is copied the same way. Only blocks that differ are sent, so a copy can be repeated or resumed. If `exact` is false, the source can be in use and the running member sends its database as it would for a backup; the only purpose of such a copy is to speed up the exact copy that follows. If `exact` is true, etcd must be stopped on the source. Both directories then end up identical except for the database that the member sent. etcd brings that database up to date from the WAL at startup.",
   effect: 'change',
+  needs: ['host', 'process'],
+  names: { from: 'host', to: 'host' },
   subject: ['to', 'from'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster that the data belongs to'),

@@ -1,6 +1,5 @@
 import { basename, dirname } from 'node:path/posix'
 import { Readable } from 'node:stream'
-import { clientUrl, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { atMost } from '../../common/at-most.ts'
 import type { EtcdctlAccess } from '../backup/etcdctl-access.ts'
 import { reportSaved } from '../backup/snapshot.ts'
@@ -13,6 +12,7 @@ import { isConnectionDropped, retryOnDisconnect, SshHost } from '../../host/ssh/
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import { durableFunctions } from '../../host/files/shell-functions.ts'
+import { clientUrl, type EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The database within a data directory. */
 export const databaseFile = 'member/snap/db'

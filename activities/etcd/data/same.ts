@@ -14,6 +14,8 @@ export const same = defineAction({
   title: 'compare the data directories',
   doc: 'Compares the data directory that this run moved aside on one host with the active data directory on another host. Compares the SHA-256 of every file except the database, which is derived from the WAL. As long as the directories are identical, the member has not written anything on the new host and the old data is still current.',
   effect: 'read',
+  needs: ['host'],
+  names: { from: 'host', to: 'host' },
   subject: ['to', 'from'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster that the data belongs to'),

@@ -21,17 +21,17 @@ import { allocatePorts, type PortLease } from '../../../lab/ports.ts'
 import { type Lab, startProcessLab } from '../../../lab/process.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { catalogue } from '../../catalogue.ts'
-import type { EtcdEnvironment } from '../client/environment.ts'
 import { createEnvironment } from '../../environment.ts'
 import { executeAction } from '../../engine/execute/execute.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { afterOutput } from './outcome.ts'
 import { unrecorded } from '../../engine/action/record.ts'
+import type { Environment } from '../../engine/action/environment.ts'
 
 /** Runs the actions that follow a membership change on the hosts of a process lab. */
 
 let lab: Lab
-let environment: EtcdEnvironment
+let environment: Environment
 let root: string
 const standIns = resolve(__dirname, '../../../test/stand-ins')
 const at = (...names: string[]): string => join(lab.host('h4').layout.root, 'etc', ...names)

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import type { AfterSteps, Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { editHostFile, type FileEdit } from './host-file.ts'
 import { withServers, checkInPlaceOf } from './haproxy-config.ts'
 import { shadowed, withHosts } from './hosts-block.ts'
@@ -10,6 +10,7 @@ import { withTargets } from './prometheus-targets.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { bracketed } from '../../../dsl/util/address.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import type { AfterSteps } from '../../../dsl/etcd/layout.ts'
 
 /** Defines an action that writes the list of started members to files specified in the inventory. */
 function listingMembers<File extends DependentFile>(
@@ -45,6 +46,7 @@ export const haproxyBackends = defineAction({
   name: 'haproxy.backends',
   title: 'update the HAProxy backend servers',
   doc: 'Sets the servers of the backends listed under after.haproxy in the inventory to the current voting members, then reloads HAProxy. Existing servers keep their options, and a new server copies those of the first. The rest of the file is preserved. Validates the new file with `haproxy -c`, together with the other files that the running HAProxy uses. Saves the previous file next to the new one and restores it if the reload fails. Does nothing if the servers are up to date or the inventory lists no backend.',
+  needs: ['api', 'host'],
   ...listingMembers(
     ({ haproxy }) => haproxy,
     ({ path, backend }, members) => {
@@ -58,6 +60,7 @@ export const hostsFile = defineAction({
   name: 'hosts.file',
   title: 'update members in the hosts files',
   doc: 'Writes the names and addresses of the current members to a marked block in the hosts files listed under after.hostsFile in the inventory. Omits members whose address is a hostname, because another service resolves that name. Preserves the rest of the file and saves the previous version next to it. Does nothing if the block is up to date or the inventory lists no file.',
+  needs: ['api', 'host'],
   ...listingMembers(
     (after) => after.hostsFile.map((file) => ({ ...file, create: true })),
     (_file, members, { name: cluster }) => ({
@@ -76,6 +79,7 @@ export const prometheusTargets = defineAction({
   name: 'prometheus.targets',
   title: 'update the Prometheus targets',
   doc: 'Sets the Prometheus targets (file_sd) listed under after.prometheus in the inventory to the current members, including learners. Updates the group with the etcd_cluster label or, failing that, a group that lists a member; otherwise adds a new group. Preserves labels and other groups, and saves the previous file next to the new one. Prometheus picks up the change automatically. Files ending in .json are treated as JSON, all others as YAML. Does nothing if the targets are up to date or the inventory lists no file.',
+  needs: ['api', 'host'],
   ...listingMembers(
     ({ prometheus }) => prometheus.map((file) => ({ ...file, create: true })),
     ({ path, port }, members, { name: cluster, etcd }) => {

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
-import { noAfterSteps } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
 import { firewallPorts } from './firewall.ts'
+import { noAfterSteps } from '../../../dsl/etcd/layout.ts'
 
 test('a former host whose rules cannot be replaced may still let clients through', async () => {
   const firewall = { path: '/etc/nftables.d/etcd.nft', reload: ['true'], clients: [] }

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { z } from 'zod'
 import { isLoopback } from '../../../dsl/util/address.ts'
-import type { AfterSteps, Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -21,11 +21,13 @@ import {
 import { oneCluster } from './preconditions.ts'
 import { readSources } from './sources.ts'
 import { resolveOnHost } from '../../host/inspect/resolve.ts'
+import type { AfterSteps } from '../../../dsl/etcd/layout.ts'
 
 export const firewallPorts = defineAction({
   name: 'firewall.ports',
   title: "open etcd's ports to peers and clients",
   doc: "Restricts access to etcd's ports on every member's host with a dedicated nftables table, as configured under after.firewall in the inventory. All hosts of the cluster, including spares, can reach the peer and client ports, even if they connect from a different source address. The clients listed in the inventory can reach the client port. All other traffic to these ports is blocked, including on ports published by a container. A host that has these rules but no longer runs a member blocks all clients. The table never allows traffic that other tables drop. If the new rules block this worker from a client port that was reachable before, they are reverted. Does nothing if the rules are up to date or the inventory has no after.firewall.",
+  needs: ['api', 'host'],
   ...afterChange,
   input: afterChange.input.extend({
     planned: z

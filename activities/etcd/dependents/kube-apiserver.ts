@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path/posix'
-import type { AfterSteps, Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { keptManifest } from '../config/manifest-place.ts'
 import { podEnd } from '../managers/pod-end.ts'
@@ -21,11 +21,13 @@ import { readMembers, type ReachedMember, serving } from './members.ts'
 import { afterChange, type ChangeOnHost, notConfigured, outcome } from './outcome.ts'
 import { oneCluster } from './preconditions.ts'
 import { askScript } from '../host/ask.ts'
+import type { AfterSteps } from '../../../dsl/etcd/layout.ts'
 
 export const kubeApiserver = defineAction({
   name: 'kube.apiserver',
   title: 'point the API servers at the members',
   doc: 'Sets --etcd-servers to the current voting members for the API servers listed under after.kubeApiserver in the inventory. The flag can be in a static pod manifest, a systemd unit or an environment file. Restarts each API server with the command from the inventory. The kubelet restarts static pods. If it fails to do so, the action restarts the kubelet. Updates one API server at a time and waits until it accepts connections with the new configuration. An API server that uses only the member on its own host is left unchanged as long as that member exists. Preserves the rest of the file and saves the previous version next to it. On hosts with static pods, an API server needs no inventory entry if its manifest is next to the etcd manifest. Skips hosts listed under leftOut. Does nothing if both the file and the process are up to date, or if there is no API server.',
+  needs: ['api', 'host'],
   ...afterChange,
   timeoutMs: 30 * 60_000,
   preconditions: [oneCluster(({ after }) => after.kubeApiserver.length > 0)],

@@ -1,9 +1,10 @@
 import { expect, test } from '@jest/globals'
-import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
 import { ofThisCluster, reached, readMembers, serving } from './members.ts'
+import { type EtcdLayout, noAfterSteps } from '../../../dsl/etcd/layout.ts'
 
 const layout = (address: string): EtcdLayout => ({
   scheme: 'https',

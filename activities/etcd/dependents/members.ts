@@ -1,10 +1,11 @@
 import { isLoopback } from '../../../dsl/util/address.ts'
-import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { readEveryMembership, hostOfPeer, readQuorumMembership } from '../client/membership.ts'
 import { hostnameOf } from '../settings/urls.ts'
+import { clientUrl } from '../../../dsl/etcd/layout.ts'
 
 /** A current member and the addresses at which it can be reached. */
 export interface ReachedMember {

@@ -2,13 +2,14 @@ import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
 import { inventoryWith } from './found-inventory.ts'
 import { readInventory } from '../../../dsl/inventory/inventory-file.ts'
-import { clientUrl, type Inventory, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { Values } from '../../../dsl/util/json.ts'
 import { blockYaml } from '../../../dsl/yaml/write-yaml.ts'
 import { discoveryOf } from './discovery.ts'
 import { etcdsOn } from './etcd-on-host.ts'
 import { parseHostScan, type OutputPart } from './host-look.ts'
 import { type FoundMember, membershipIn } from './membership.ts'
+import { clientUrl, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 type Answers = Parameters<typeof discoveryOf>[0]
 type Answered = Answers['hosts'][number]

@@ -9,12 +9,13 @@ import { catalogue } from '../../catalogue.ts'
 import type { Environment } from '../../engine/action/environment.ts'
 import { executeAction } from '../../engine/execute/execute.ts'
 import type { ChangeObserver, EtcdCluster } from '../client/cluster.ts'
-import { etcdSystem } from '../plugin.ts'
+import { etcdConnections } from '../plugin.ts'
 import { addEntries } from '../upgrade/log-renew.ts'
 import { nudgeMembers } from '../client/nudge.ts'
 import { createEtcdPool } from '../client/pool.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 import { campaignTest, sampled } from '../../../test/support/breadth.ts'
+import { etcdKind } from '../kind.ts'
 
 /** Tests membership changes on real members. */
 
@@ -55,8 +56,11 @@ async function act(
       },
       close: async () => undefined,
     }),
-    system: etcdSystem({ cluster: (cluster) => pool.cluster(cluster, observe), close: () => undefined }),
-    kinds: new Map(),
+    etcd: pool,
+    connections: [
+      etcdConnections({ cluster: (cluster) => pool.cluster(cluster, observe), close: () => undefined }),
+    ],
+    kinds: new Map([['etcd', () => etcdKind]]),
     http: async () => {
       throw new Error('nothing is to be sent')
     },

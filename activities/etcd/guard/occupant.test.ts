@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { type Cluster, type Inventory, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { mockInspection } from '../inspect/supposed-inspection.ts'
 import {
   formerIdsOn,
@@ -10,6 +10,7 @@ import {
   whyForeign,
   whyShared,
 } from './occupant.ts'
+import { noAfterSteps } from '../../../dsl/etcd/layout.ts'
 
 const ours = { clusterId: 'c', memberId: '1' }
 const theirs = { clusterId: 'd', memberId: '9' }

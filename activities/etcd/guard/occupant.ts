@@ -1,4 +1,4 @@
-import type { Cluster, EtcdLayout, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import type { Identity } from '../host/wal-head.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -10,6 +10,7 @@ import { isRejection } from '../inspect/serving.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import { defined } from '../../../dsl/util/json.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The member found on a host. */
 export interface Occupant {

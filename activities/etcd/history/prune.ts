@@ -22,6 +22,8 @@ export const backupPrune = defineAction({
   title: 'remove old backups',
   doc: "Removes a cluster's old backups according to the retention policy in the inventory, separately for each destination. Verifies the newest backups until it has found `keep` valid ones, then removes all backups older than those. In a bucket, verification stops at the first valid backup, and locked objects are left in place. If `maxAge` is set, a backup is removed only if it is also older than `maxAge`. With continuous backup, the backup must also be older than the retained changes. Removes only backups that are known to belong to this cluster's lineage, and skips destinations that could not be listed completely. If the cluster has lost writes, keeps the backups from before the loss. Removes nothing if there are fewer than `keep` valid backups. Does nothing if the inventory has no `backup` section.",
   effect: 'destroy',
+  needs: ['host'],
+  unattended: true,
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({

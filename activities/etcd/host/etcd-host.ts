@@ -1,11 +1,12 @@
 import { z } from 'zod'
 import type { ActionContext } from '../../engine/action/action.ts'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { showingProgress } from './job-progress.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The input of an action that targets one host of a cluster. */
 export const onHostInput = z.strictObject({

@@ -1,9 +1,9 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
 import { diskFunctions } from '../../host/inspect/disk.ts'
 import { askScript } from './ask.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Facts about a host that matter for running etcd there. */
 export type HostFacts = Readonly<Awaited<ReturnType<typeof readHostFacts>>>

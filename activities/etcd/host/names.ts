@@ -1,5 +1,5 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The paths of etcd's data directory and write-ahead log on a host. */
 export type DataLayout = Pick<EtcdLayout, 'dataDir' | 'walDir'>

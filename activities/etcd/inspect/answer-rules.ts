@@ -1,4 +1,4 @@
-import { clientUrl, type Cluster, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { AlarmKind, EtcdMember } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
 import { hostOfPeer, isClientUrlOf, nameOrId } from '../client/membership.ts'
@@ -8,6 +8,7 @@ import { type Common, listText } from './common-view.ts'
 import type { MemberView } from './inspection.ts'
 import { majorityHash, formatHashes, wrongMembers } from './judge-data.ts'
 import { isRejection } from './serving.ts'
+import { clientUrl, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 // Health rules that depend only on the members' responses. All are pure functions.
 

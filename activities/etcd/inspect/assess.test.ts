@@ -1,10 +1,11 @@
 import { expect, test } from '@jest/globals'
-import { type Cluster, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { MemberResponses } from '../client/sweep.ts'
 import { whyOutOfReach } from '../guard/guard.ts'
 import { assess } from './assess.ts'
+import { noAfterSteps } from '../../../dsl/etcd/layout.ts'
 
 const numbers = [1, 2, 3]
 

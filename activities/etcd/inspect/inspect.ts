@@ -20,6 +20,7 @@ export const inspect = defineAction({
   title: 'inspect every member',
   doc: 'Queries every member of a cluster for its status, member list, alarms and key hash, and performs a quorum read. Compares the responses with each other and with the inventory, and reports each difference as a sentence. Read-only, so it can be used as a gate.',
   effect: 'read',
+  needs: ['api'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to inspect'),

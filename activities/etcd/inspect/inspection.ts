@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { finding } from '../messages/finding.ts'
+import { finding } from '../../engine/action/finding.ts'
 
 const text = z.string()
 const whole = z.int()

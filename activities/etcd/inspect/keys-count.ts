@@ -8,6 +8,7 @@ export const keysCount = defineAction({
   title: 'count the keys',
   doc: 'Counts all keys in a cluster, or those under a prefix, with a quorum read. Uses the current revision unless another is specified.',
   effect: 'read',
+  needs: ['api'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { bracketed, normalAddress } from '../../../dsl/util/address.ts'
 import type { Answer } from '../../common/answer.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -10,6 +9,7 @@ import type { EtcdError } from '../client/errors.ts'
 import { type ProcessFault, findProcessFault } from './process-state.ts'
 import { queryIfReachable, findHostsThatReach } from './reached-by.ts'
 import { etcdPorts, type ClusterScope } from '../host/etcd-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The hosts' observations of a member that does not return its status to Quorate. */
 export interface SilenceFinding {

@@ -14,6 +14,7 @@ export const keysLocate = defineAction({
   title: 'locate the keys to restore',
   doc: "Finds the revision for a point in time and checks whether it is still in the cluster's history or must come from a backup. Only a continuous backup can map a time to a revision; without one, the last snapshot before that time is used. If neither a time nor a revision is given, searches the history for the last deletion of the selected keys and uses the revision before it.",
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster'), ...selectionInputs, ...targetInputs }),
   output: z.strictObject({

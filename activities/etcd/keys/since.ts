@@ -9,6 +9,7 @@ export const keysSince = defineAction({
   title: 'check for later writes',
   doc: 'Lists all keys of the running cluster without their values, and counts those that were created or changed after a revision.',
   effect: 'read',
+  needs: ['api'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -45,6 +45,7 @@ export const leftoversList = defineAction({
   title: 'list leftovers on the hosts',
   doc: `Lists the old data directories, snapshots, private keys, binaries, configuration copies and jobs that runs have left on a cluster's hosts, and reports which must be kept. Lists at most ${mostListed}, with removable and large ones first. Read-only.`,
   effect: 'read',
+  needs: ['host'],
   subject: ['cluster'],
   input: choice,
   output: z.strictObject({
@@ -79,6 +80,7 @@ export const leftoversRemove = defineAction({
   title: 'remove leftovers from the hosts',
   doc: 'Removes leftovers reported by etcd.leftovers.list. Rechecks each one and skips any that is no longer removable. Never removes anything that an active run may need or that may be the last copy of some writes. Only removes files whose names match the names that runs generate.',
   effect: 'change',
+  needs: ['host'],
   subject: ['cluster'],
   input: choice.extend({
     paths: z.array(z.string()).max(mostListed).describe('The leftovers to remove, as HOST:PATH'),

@@ -1,6 +1,5 @@
 import { basename, dirname } from 'node:path/posix'
-import { versionsDirOf } from '../../../dsl/etcd/layout.ts'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import { versionsDirOf, type EtcdLayout } from '../../../dsl/etcd/layout.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { externalWalDir } from '../host/names.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals'
-import { clientUrl } from '../../../dsl/inventory/inventory.ts'
 import { createEtcdClient } from '../../../lab/etcd-client.ts'
 import { startEtcd } from '../../../test/support/etcd-processes.ts'
 import { createEtcdPool } from '../client/pool.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { compactMember } from './compact.ts'
+import { clientUrl } from '../../../dsl/etcd/layout.ts'
 
 const MiB = 2 ** 20
 

@@ -42,6 +42,8 @@ export const compact = defineAction({
   title: 'compact old revisions',
   doc: 'Compacts the key history up to a given revision, or retains a given number of revisions. Current keys are not affected. Waits until every reachable member has removed the old revisions from its database, so that defragmentation can reclaim all of their space. Watches and reads at older revisions fail afterwards. Cannot be undone. Refuses to run while a CORRUPT alarm is active.',
   effect: 'change',
+  needs: ['api'],
+  unattended: true,
   subject: ['cluster'],
   input: z
     .strictObject({

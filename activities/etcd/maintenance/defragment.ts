@@ -59,6 +59,9 @@ export const defragment = defineAction({
   title: 'defragment the database',
   doc: 'Defragments the database of a member, which releases the disk space used by compacted and deleted keys. The member does not serve requests during defragmentation, which cannot be interrupted. After a timeout, the action does not resend the request: it waits until the member is serving again and compares the database sizes. If the member is already being defragmented, waits for that to finish first. Does nothing if there is no space to reclaim. Refuses to run if another member is unhealthy, if an alarm other than NOSPACE is active, or if the disk has no space for a second copy of the database.',
   effect: 'disrupt',
+  needs: ['api', 'host'],
+  unattended: true,
+  names: { member: 'member' },
   subject: ['member', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

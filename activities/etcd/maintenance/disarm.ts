@@ -1,5 +1,5 @@
-import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { z } from 'zod'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import type { Alarm } from '../client/answers.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
@@ -50,6 +50,9 @@ export const alarmDisarm = defineAction({
   title: 'disarm resolved alarms',
   doc: 'Disarms NOSPACE if no database is near its quota, so that the cluster accepts writes again. Disarms CORRUPT only for a member that has been removed, and only if all remaining members have the same keys. Refuses to run while the corrupted member is still in the cluster, because it must be replaced. Waits until every reachable member reports the alarms as disarmed.',
   effect: 'change',
+  needs: ['api'],
+  unattended: true,
+  names: { member: 'member' },
   subject: ['cluster'],
   input,
   output: z.strictObject({

@@ -1,6 +1,6 @@
-import type { DockerService } from '../../../dsl/inventory/inventory.ts'
 import { logWords, managerScripts } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
+import type { DockerService } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Runs etcd in an existing container. Docker has no way to block a start, so the fence sets the restart policy to

@@ -1,7 +1,7 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { durableFunctions } from '../../host/files/shell-functions.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type FenceState, readFenceState, serviceManager } from './manager.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Returns the path of the note, a file on the host that records which run fenced etcd. */
 const noteOf = ({ workDir }: Pick<RemoteHost, 'workDir'>, { dataDir }: EtcdLayout): string =>

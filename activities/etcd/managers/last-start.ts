@@ -1,10 +1,10 @@
-import type { Service } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { logInFile, sh } from './commands.ts'
 import { judgeLog, type LastStart, timeIn, unknownExit } from './exit-cause.ts'
 import { serviceManager } from './manager.ts'
 import type { LogLimits, ServiceCommand } from './service-manager.ts'
+import type { Service } from '../../../dsl/etcd/layout.ts'
 
 /** Reads etcd's log to determine the outcome of the latest start on a host. Never throws on host errors. */
 export async function readLastStart(host: RemoteHost, service: Service): Promise<LastStart> {

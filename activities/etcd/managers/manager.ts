@@ -1,4 +1,3 @@
-import type { EtcdLayout, Service } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { docker } from './docker.ts'
@@ -7,6 +6,7 @@ import type { ServiceManager } from './service-manager.ts'
 import { refuseStaticPod, staticPod } from './static-pod.ts'
 import { supervise } from './supervise.ts'
 import { systemd } from './systemd.ts'
+import type { EtcdLayout, Service } from '../../../dsl/etcd/layout.ts'
 
 /** `restarting`: etcd has exited, for example in a crash, and its service manager is about to restart it. */
 export type ServiceState = 'running' | 'restarting' | 'stopped'

@@ -1,7 +1,7 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from './manager.ts'
 import { outputOf } from '../host/ask.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Returns the USER:GROUP that etcd runs as on a host, or "" if that is unknown. This user must own the data. The

@@ -1,10 +1,10 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { type DataDirectories, readDataDirectories } from '../host/data-directories.ts'
 import { probePorts, type PortState } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type ServiceState, readServiceState } from './manager.ts'
 import { etcdPorts } from '../host/etcd-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Indicators of whether etcd is running on a host. Several are used because any one of them can be wrong. */
 export interface ServiceFacts {

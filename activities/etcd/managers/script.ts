@@ -1,7 +1,7 @@
-import type { ScriptService } from '../../../dsl/inventory/inventory.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { logInFile, ownerOfData, sh } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
+import type { ScriptService } from '../../../dsl/etcd/layout.ts'
 
 /** Runs etcd with the commands in the inventory. A start fails if etcd is not running one second later. */
 export function script({ start, stop, status, enable, disable, log }: ScriptService): ServiceManager {

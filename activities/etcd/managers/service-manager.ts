@@ -1,6 +1,6 @@
-import type { EtcdConfig } from '../../../dsl/inventory/inventory.ts'
 import type { Answer } from '../../common/answer.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { EtcdConfig } from '../../../dsl/etcd/layout.ts'
 
 /** The argv of a command that runs as root. */
 export type ServiceCommand = readonly string[]

@@ -1,4 +1,3 @@
-import type { EtcdLayout, Service, StaticPodService } from '../../../dsl/inventory/inventory.ts'
 import { type Answer, unknown, unlessProblems } from '../../common/answer.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
@@ -6,6 +5,7 @@ import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { isManifest, notWritten } from '../settings/is-manifest.ts'
 import { logWords, managerScripts } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
+import type { EtcdLayout, Service, StaticPodService } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Runs etcd as a static pod. etcd stops when its manifest is removed from the kubelet's manifest directory and starts

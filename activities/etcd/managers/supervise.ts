@@ -1,6 +1,6 @@
-import type { SuperviseService } from '../../../dsl/inventory/inventory.ts'
 import { logInFile, ownerOfData, managerScripts, sh } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
+import type { SuperviseService } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Runs etcd under daemontools' supervise. The fence is a `down` file, which prevents a start at boot, plus a

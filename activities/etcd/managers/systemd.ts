@@ -1,6 +1,6 @@
-import type { Service, SystemdService } from '../../../dsl/inventory/inventory.ts'
 import { logWords, managerScripts, sh } from './commands.ts'
 import type { ServiceManager, SettingsSource } from './service-manager.ts'
+import type { Service, SystemdService } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Runs etcd as a systemd unit. The fence is a drop-in with an assertion that always fails. Masking does not work for

@@ -1,4 +1,3 @@
-import { finding } from '../messages/finding.ts'
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
@@ -19,6 +18,7 @@ import { type EtcdHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { readTargetHost } from '../host/target-host.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
+import { finding } from '../../engine/action/finding.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -58,6 +58,8 @@ export const destinationCheck = defineAction({
   title: 'check that a member can run on another host',
   doc: 'Checks a candidate destination host for a member: SSH, architecture, etcd version, existing data, disk space, free ports and clock. Checks that the certificates on the host are valid, contain the address of the host and are signed by a trusted CA. Checks connectivity to and from all peers. Inbound connections are tested against a temporary listener on the peer port, or against the member being replaced on that host. Checks that etcd can be configured there and can listen on its addresses. The running member must match its configuration files. For a move, all other hosts of the cluster must also be reachable, because they are checked for copies of the data before etcd is started. Changes nothing. Reports each problem along with how to fix it.',
   effect: 'read',
+  needs: ['api', 'host'],
+  names: { member: 'member' },
   subject: ['host', 'member'],
   input,
   output: z.strictObject({

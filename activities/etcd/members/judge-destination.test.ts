@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { HostFacts } from '../host/facts.ts'
 import { type Destination, judgeDestination } from './judge-destination.ts'
 import { no, yes } from '../../common/answer.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const mib = 1024 * 1024
 const facts: HostFacts = {

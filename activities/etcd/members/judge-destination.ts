@@ -1,5 +1,4 @@
-import { type FindingCode, manualRemedy } from '../messages/explain.ts'
-import type { Finding } from '../messages/finding.ts'
+import type { FindingCode } from '../messages/explain.ts'
 import type { Answer } from '../../common/answer.ts'
 import {
   type TargetHost,
@@ -11,6 +10,7 @@ import {
 import type { HostFacts } from '../host/facts.ts'
 import { hasData } from '../host/data-directories.ts'
 import { problemsOf } from '../../common/problems.ts'
+import { type Finding, manualRemedy } from '../../engine/action/finding.ts'
 
 /** Facts about a candidate destination host for a member. */
 export interface Destination extends TargetHost {

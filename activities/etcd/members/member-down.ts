@@ -1,5 +1,5 @@
-import { memberMeant } from '../guard/member-change.ts'
 import { z } from 'zod'
+import { memberMeant } from '../guard/member-change.ts'
 import { type ActionContext, defineAction, type OwnWrites } from '../../engine/action/action.ts'
 import { findHostsThatReach, whyNoAnswer } from '../inspect/reached-by.ts'
 import type { Answer } from '../../common/answer.ts'
@@ -18,13 +18,15 @@ import { isGivenUp, placeMember, withLogEvidence } from '../history/member-data.
 import { hasOwnWrites } from '../history/place.ts'
 import { servingHost } from '../history/served.ts'
 import { inspectCurrentMembers, inspectWithData } from '../inspect/as-it-is.ts'
-import { sentences } from '../messages/finding.ts'
+import { sentences } from '../../engine/action/finding.ts'
 
 export const memberDown = defineAction({
   name: 'etcd.member.down',
   title: 'check that a member is really down',
   doc: 'Checks whether a member is down or only unreachable from the worker. Sends it a request, probes its ports from every other host of the cluster, and checks the process, ports and service on its own host over SSH. A host that is reachable over SSH can be fenced. An unreachable host may still be running etcd.',
   effect: 'read',
+  needs: ['api', 'host'],
+  names: { member: 'member' },
   subject: ['member', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -1,5 +1,5 @@
-import { commandText } from '../../../dsl/program/named-command.ts'
 import { z } from 'zod'
+import { commandText } from '../../../dsl/program/named-command.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { inspectWithData } from '../inspect/as-it-is.ts'
@@ -15,6 +15,7 @@ export const memberPlan = defineAction({
   title: 'plan the membership changes',
   doc: 'Plans the order in which members are added, removed, replaced or moved, their names, and the failure tolerance after each step. Failed members come first, then followers, then the leader. Reports everything that prevents the change. Changes nothing.',
   effect: 'read',
+  needs: ['api'],
   subject: ['change', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -1,5 +1,5 @@
-import { findOwnWrites } from './member-down.ts'
 import { z } from 'zod'
+import { findOwnWrites } from './member-down.ts'
 import { memberGone } from '../../../dsl/inventory/cluster-model.ts'
 import { defineAction, type ActionContext } from '../../engine/action/action.ts'
 import { RefusedError } from '../../common/failure.ts'
@@ -22,6 +22,7 @@ export const memberRemove = defineAction({
   title: 'remove a member',
   doc: 'Permanently removes a member from the cluster. Never start etcd with the data of the removed member again. If the member is the leader, leadership is transferred first. Refuses to run unless the remaining members maintain quorum. A healthy voting member is removed only if the cluster keeps the specified failure tolerance. etcd does not enforce this, and would even shrink a two-member cluster to one. Asks for approval if the member has writes that the cluster lacks. Does nothing if the member was already removed.',
   effect: 'disrupt',
+  needs: ['api', 'host', 'process'],
   service: 'removes',
   subject: ['member', 'cluster'],
   input: z.strictObject({
@@ -72,6 +73,7 @@ export const memberWithdraw = defineAction({
   title: 'withdraw an added member',
   doc: 'Undoes etcd.member.add: removes the member with this ID if it is a learner or has never started. Refuses to remove a voting member that has started. Does nothing if it was already removed.',
   effect: 'change',
+  needs: ['api'],
   subject: ['id', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -45,6 +45,8 @@ export const memberUpdate = defineAction({
   title: 'update the peer URLs of a member',
   doc: "Points a member's peer URLs at a host and waits until all other members see the change. The URLs keep their schemes and any additional ports. Does nothing if the member already has these URLs. If the request times out, the action reads the member list again, because etcd may still apply the update.",
   effect: 'change',
+  needs: ['api', 'host', 'process'],
+  names: { member: 'member' },
   subject: ['member', 'host'],
   input,
   output: z.strictObject({

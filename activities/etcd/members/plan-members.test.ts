@@ -1,8 +1,9 @@
 import { describe, expect, test } from '@jest/globals'
-import { type Cluster, type EtcdLayout, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { type MembershipRequest, planMembers } from './plan-members.ts'
+import { type EtcdLayout, noAfterSteps } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Builds one member per letter: `v` is a voting member, `L` the leader, `d` a voting member that is down, `u` one

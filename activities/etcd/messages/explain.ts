@@ -1,6 +1,5 @@
-import { typed } from '../../host/ssh/quote.ts'
 import { ofAnswers } from './answers.ts'
-import { type Evidence, type Finding, type FindingRemedy } from './finding.ts'
+import type { Evidence } from './finding.ts'
 import { ofHistory } from './history.ts'
 import { ofHosts } from './hosts.ts'
 import { ofInventory } from './inventory.ts'
@@ -8,6 +7,7 @@ import { ofDownMembers, ofMembership } from './members.ts'
 import { ofQuorum } from './quorum.ts'
 import { type Proposal, remedyText } from './remedies.ts'
 import { ofSpace, ofVersions } from './upkeep.ts'
+import { type Finding, type FindingRemedy, manualRemedy, runRemedy } from '../../engine/action/finding.ts'
 
 /** All finding codes, grouped by their heading in the docs. Never rename a code. */
 export const groups = {
@@ -94,28 +94,13 @@ export function explain(one: RuleFinding, setting: FindingContext): Finding {
   }
 }
 
-export const manualRemedy: FindingRemedy = {
-  kind: 'person',
-  runbook: '',
-  inputs: {},
-  script: '',
-  command: '',
-  discards: 'nothing',
-  plan: 'unchecked',
-  text: '',
-}
-
 function remedyOf(proposal: Proposal, host: string, { cluster, sshLine }: FindingContext): FindingRemedy {
   if ('script' in proposal)
     return { ...manualRemedy, ...proposal, kind: 'shell', command: sshLine?.(host, proposal.script) ?? '' }
   const { runbook, inputs, when, discards = 'nothing' } = proposal
-  const words = Object.entries(inputs ?? {}).flatMap(([name, value]) => ['-i', `${name}=${value}`])
   return {
-    ...manualRemedy,
-    kind: inputs && when === undefined ? 'run' : 'person',
-    runbook,
-    inputs: { ...inputs },
-    command: inputs ? typed(['quorate', 'run', runbook, '-c', cluster, ...words]) : '',
+    ...(inputs ? runRemedy(cluster, runbook, inputs) : { ...manualRemedy, runbook }),
+    ...(when !== undefined && { kind: 'person' }),
     discards,
     text: remedyText(proposal),
   }

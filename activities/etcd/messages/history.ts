@@ -1,4 +1,5 @@
-import { list, message, sentences } from './finding.ts'
+import { list, message } from './finding.ts'
+import { sentences } from '../../engine/action/finding.ts'
 
 type LostWrites = {
   readonly cluster: string

@@ -1,7 +1,8 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
-import { list, message, sentences, they } from './finding.ts'
+import { list, message, they } from './finding.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { countOf } from '../../../dsl/util/text.ts'
+import { sentences } from '../../engine/action/finding.ts'
 
 type Host = { readonly host: string }
 type Member = Host & { readonly member: string }

@@ -1,4 +1,5 @@
-import { message, sentences } from './finding.ts'
+import { message } from './finding.ts'
+import { sentences } from '../../engine/action/finding.ts'
 
 type Compared = Readonly<Record<'host' | 'member' | 'expected' | 'seen' | 'hint', string>>
 

@@ -1,4 +1,5 @@
-import { list, message, sentences, they } from './finding.ts'
+import { list, message, they } from './finding.ts'
+import { sentences } from '../../engine/action/finding.ts'
 
 type OnHost = { readonly member: string; readonly host: string }
 type Hint = { readonly detail: string | undefined }

@@ -1,4 +1,5 @@
-import { type Evidence, list, message, sentences } from './finding.ts'
+import { type Evidence, list, message } from './finding.ts'
+import { sentences } from '../../engine/action/finding.ts'
 
 type Hosts = readonly string[]
 

@@ -1,6 +1,6 @@
 import { commandText } from '../../../dsl/program/named-command.ts'
 import { capitalized } from '../../../dsl/util/text.ts'
-import type { FindingRemedy } from './finding.ts'
+import type { FindingRemedy } from '../../engine/action/finding.ts'
 
 type Inputs = Readonly<Record<string, string>>
 

@@ -1,5 +1,6 @@
 import { bytesText, percent } from '../../../dsl/util/duration.ts'
-import { list, message, sentences } from './finding.ts'
+import { list, message } from './finding.ts'
+import { sentences } from '../../engine/action/finding.ts'
 
 type Texts = readonly string[]
 type Use = { readonly member: string; readonly bytes: number; readonly quotaBytes: number }

@@ -1,5 +1,5 @@
 import { readSetup } from './setup.ts'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import { memberOn } from '../../common/look-up.ts'
 import { logOf } from '../host/names.ts'
@@ -26,6 +26,7 @@ import { type CertificateSeen, type ObservedHost, unknownHost } from './observat
 import { type LeftoverPlaces, readLeftovers } from '../leftovers/read.ts'
 import { ownDirectory } from '../backup/store.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 type Facts = Partial<ObservedHost>
 

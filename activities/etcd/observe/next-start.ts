@@ -1,4 +1,3 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { bracketed, isLoopback, withoutBrackets } from '../../../dsl/util/address.ts'
 import { attempt } from '../../common/failure.ts'
 import { checkPodDataDir } from '../config/pod-data.ts'
@@ -16,6 +15,7 @@ import { examineLastExit } from './last-exit.ts'
 import type { ObservedHost, Obstacle } from './observation.ts'
 import { askScript } from '../host/ask.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Finds problems that will break the next start of the member on a host. For an unresponsive member, also checks for a

@@ -1,5 +1,5 @@
-import type { HostSetup } from './setup.ts'
 import { z } from 'zod'
+import type { HostSetup } from './setup.ts'
 import type { QuorumVerdict } from '../guard/quorum-lost.ts'
 import type { EndpointStatus } from '../client/answers.ts'
 import type { Inspection } from '../inspect/inspection.ts'

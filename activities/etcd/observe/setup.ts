@@ -1,4 +1,3 @@
-import { clientUrl, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { jobsDieOnLogout } from '../../host/ssh/login-end.ts'
 import { checkCertificateFiles } from '../config/certificates.ts'
 import { pathSeen, readMounts } from '../config/mounts.ts'
@@ -7,6 +6,7 @@ import type { EtcdHost } from '../host/etcd-host.ts'
 import { readHostFacts } from '../host/facts.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { type SettingValues, valuesOf } from '../settings/settings-text.ts'
+import { clientUrl, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 /** What runs need from a host, beyond a working etcd. */
 export type HostSetup = Readonly<Awaited<ReturnType<typeof readSetup>>>

@@ -6,27 +6,16 @@ import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
 import { createMeter, type RequestKind } from './meter.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
-import type { EtcdPool } from '../client/pool.ts'
 import { defined } from '../../../dsl/util/json.ts'
-
-interface ProbeOptions {
-  /** Separate connections, so that the probe does not interfere with the run's steps. */
-  readonly pool: EtcdPool
-  readonly signal: AbortSignal
-  /** Reads the cluster from the current inventory. */
-  clusterNow(): Promise<Cluster>
-  readonly cluster: string
-  /** The ID of the run. The probe writes the key `quorate/probe/RUN`. */
-  readonly run: string
-  readonly before: Availability | undefined
-}
+import type { ProbeOptions } from '../../engine/action/background.ts'
 
 /**
  * Measures availability until `signal` aborts. Writes one reserved key and reads it with linearizable reads, rotating
  * through the members. Counts errors, and stops if it has no permission for the key.
  */
 export function startProbe(options: ProbeOptions) {
-  const { cluster, run, before, signal, pool, clusterNow } = options
+  const { cluster, run, before, signal, clusterNow } = options
+  const pool = options.environment.etcd
   const key = Buffer.from(`${keyPrefix}${run}`)
   const meter = createMeter(cluster, Date.now(), before)
   const pending = new Map<string, Promise<void>>()

@@ -35,6 +35,7 @@ export const readdressCheck = defineAction({
   title: 'check the new addresses',
   doc: 'Checks whether the hosts of a cluster can be switched to new addresses. Each host must already have its new address, present its known SSH host key at that address, and be reachable there from the other hosts. Its certificates must cover both the old and the new address. Checks whether the old addresses still work, and chooses the method accordingly. Reports each problem and the new settings of each member. Changes nothing.',
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -32,6 +32,7 @@ export const inventoryAddress = defineAction({
   title: 'update the address of a host in the inventory',
   doc: 'Changes the address of a host in the inventory file. If SSH uses the same address, also adds the known host keys to the known_hosts file under the new address. Preserves comments and formatting, and saves a copy of each file before changing it. Does nothing if the inventory already has the address.',
   effect: 'change',
+  needs: [],
   opaque: true,
   subject: ['host', 'cluster'],
   input,

@@ -44,6 +44,7 @@ export const redirect = defineAction({
   name: 'etcd.redirect',
   title: 'redirect the old addresses of its peers',
   doc: 'Redirects connections from a host to the old peer addresses of the other members so that they reach the new addresses, using a dedicated nftables table and one route per address. The members can then reach each other even though their data still contains the old addresses. The redirect does not survive a reboot; retrying the step sets it up again.',
+  needs: ['host', 'process'],
   ...shared,
   preconditions: [hasPrograms('ip', 'nft')],
   run: (asked, context) => change(context, asked, 'begin'),
@@ -53,6 +54,7 @@ export const redirectEnd = defineAction({
   name: 'etcd.redirect.end',
   title: 'stop redirecting the old addresses',
   doc: 'Removes the nftables table and routes that etcd.redirect set up on a host. Does nothing if there are none.',
+  needs: ['host', 'process'],
   ...shared,
   run: (asked, context) => change(context, asked, 'end'),
 })
@@ -104,6 +106,7 @@ export const source = defineAction({
   title: 'connect to its peers from the new address',
   doc: 'Checks which source address a host uses to connect to the other members. A host keeps using its old address if the new one is a secondary address in the same network. If the old address is still in use, adds a route to each member with the new address as the source. The routes do not survive a reboot. Existing connections are not affected.',
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

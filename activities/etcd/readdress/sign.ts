@@ -15,6 +15,7 @@ export const certificatesSign = defineAction({
   title: 'sign new-address certificates with kubeadm',
   doc: "Uses kubeadm on a control plane host to generate etcd's server and peer certificates. They are signed by the cluster's own CA and are valid for both the old and the new address. Each file is staged under a temporary name next to the current one until etcd.certificates.put installs it. No key leaves the host.",
   effect: 'change',
+  needs: ['host'],
   subject: ['host', 'cluster'],
   input: onHostInput.extend({
     address: z.string().describe('Its new address'),

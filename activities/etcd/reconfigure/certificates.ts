@@ -31,6 +31,7 @@ export const certificatesStage = defineAction({
   name: 'etcd.certificates.stage',
   title: 'copy new certificates to a host',
   doc: "Uploads new certificates and keys from the worker's machine to a host. Each file is staged under a temporary name next to the file that it will replace, so etcd does not use it yet. The staged file gets the owner and mode of the current file. If there is no current file, a key is readable only by etcd's user.",
+  needs: ['host'],
   ...shared,
   input: input.extend({
     directory: z
@@ -76,6 +77,7 @@ export const certificatesPut = defineAction({
   name: 'etcd.certificates.put',
   title: 'install the new certificates',
   doc: 'Installs the files that this run uploaded to a host, and saves the old ones for etcd.certificates.restore. A running etcd immediately uses a new certificate for new connections, but only loads a new CA at startup.',
+  needs: ['host', 'process'],
   ...shared,
   run: (asked, context) => rename(context, asked, putScript),
 })
@@ -84,6 +86,7 @@ export const certificatesRestore = defineAction({
   name: 'etcd.certificates.restore',
   title: 'restore the old certificates',
   doc: 'Restores the certificates that this run replaced on a host. Does nothing if no certificates were replaced.',
+  needs: ['host', 'process'],
   ...shared,
   run: (asked, context) => rename(context, asked, restoreScript),
 })

@@ -21,6 +21,7 @@ export const reconfigureCheck = defineAction({
   title: 'check the new settings or certificates',
   doc: "Checks new settings and certificates on every host. etcd must accept each setting, and Quorate must be able to write it to the configuration. The running member must match its configuration files. Each new certificate must match its key and be valid for the host's address. All members and Quorate must trust each other throughout the rolling change. Reports each problem, and warns about settings that would hurt this cluster. Changes nothing.",
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -1,3 +1,4 @@
+import { z } from 'zod'
 import {
   applyEdits,
   type Edited,
@@ -12,6 +13,13 @@ import {
   wordsOf,
 } from '../../../dsl/inventory/inventory-edit.ts'
 import { childOf, entriesOf, entryOf, wordOf, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
+import { defineAction } from '../../engine/action/action.ts'
+import {
+  editedInventory,
+  editInventory,
+  editPreconditions,
+  type InventoryEdit,
+} from '../../inventory/edit.ts'
 
 export interface SchemeChange {
   readonly cluster: string
@@ -63,3 +71,29 @@ function addedScheme(text: string, cluster: YamlNode, scheme: string): readonly 
   const [first] = entriesOf(node)
   return first === undefined ? [] : [insertBefore(text, node, first, words)]
 }
+
+const newScheme: InventoryEdit<Parameters<typeof setScheme>[1]> = {
+  fact: ({ scheme }) => `its scheme is ${scheme}`,
+  change: setScheme,
+  parts: ({ clusters, hosts, defaults }, _, { name, members, spares }) => ({
+    writes: [clusters[name], ...[...Object.values(members), ...spares].map((host) => hosts[host])],
+    reads: [defaults],
+  }),
+}
+
+export const inventoryScheme = defineAction({
+  name: 'inventory.scheme',
+  title: 'update the URL scheme in the inventory',
+  doc: 'Sets the scheme of a cluster in the inventory file to https (TLS) or http. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the cluster already has that scheme.',
+  effect: 'change',
+  needs: [],
+  subject: ['scheme', 'cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    scheme: z.enum(['http', 'https']).describe('The scheme of client and peer URLs'),
+  }),
+  output: editedInventory,
+  example: { cluster: 'demo', scheme: 'https' },
+  preconditions: editPreconditions(newScheme, ['cluster', 'scheme']),
+  run: (input, context) => editInventory(newScheme, input, context),
+})

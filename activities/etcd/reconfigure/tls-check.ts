@@ -18,6 +18,7 @@ export const tlsCheck = defineAction({
   title: 'check that the cluster can switch to TLS',
   doc: 'Plans the migration of a plaintext cluster to TLS in up to three rounds of restarts, without losing quorum. Returns the settings of each member for each round, and which rounds remain. Checks that the certificates are valid and that all members and Quorate trust each other. Changes nothing.',
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

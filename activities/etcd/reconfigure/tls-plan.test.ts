@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type PlainMember, tlsPlan } from './tls-plan.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const layout = (address: string): EtcdLayout => ({
   scheme: 'http',

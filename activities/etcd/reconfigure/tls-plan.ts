@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { initialClusterText } from '../config/member-settings.ts'
 import { pathSeen, type Mounts } from '../config/mounts.ts'
 import { tlsSettings } from '../bootstrap/plan.ts'
 import type { Changes } from '../settings/changes.ts'
 import { urlsIn } from '../settings/urls.ts'
 import { mapValues } from '../../../dsl/util/json.ts'
+import { type EtcdLayout, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 /** A member to be switched to TLS. */
 export interface PlainMember {

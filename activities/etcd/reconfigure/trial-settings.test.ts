@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { trialSettings } from './trial-settings.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 test.each([
   [{ 'listen-peer-urls': 'http://10.0.0.1:2380' }, 'http'],

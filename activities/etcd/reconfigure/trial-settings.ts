@@ -1,6 +1,6 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { peersUseTls } from '../config/model-settings.ts'
 import type { Changes } from '../settings/changes.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Returns the changes that turn a member's configuration into that of a throwaway etcd. */
 export function trialSettings(settings: ReadonlyMap<string, string>, layout: EtcdLayout): Changes {

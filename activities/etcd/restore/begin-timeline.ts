@@ -28,6 +28,7 @@ export const timelineBegin = defineAction({
   title: 'record the new timeline',
   doc: 'Records which timeline a restored cluster replaces and where its data branched off. The information is stored on the hosts of the cluster. Call this action before the members start. The next backup copies this information to the backup destinations. If this action is skipped, all earlier backups are treated as belonging to a different cluster.',
   effect: 'change',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input: z.strictObject({
     ...where,
@@ -86,6 +87,7 @@ export const timelineCancel = defineAction({
   title: 'remove the new timeline file',
   doc: 'Undoes the timeline.begin step of this run. Use it for a restored cluster that has never served requests.',
   effect: 'change',
+  needs: ['host'],
   subject: ['cluster'],
   input: z.strictObject(where),
   output: z.strictObject({ removed: z.boolean().describe('Always true') }),

@@ -1,5 +1,5 @@
-import { commandText } from '../../../dsl/program/named-command.ts'
 import { z } from 'zod'
+import { commandText } from '../../../dsl/program/named-command.ts'
 import { fieldsFrom } from '../../engine/action/pure-action.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'

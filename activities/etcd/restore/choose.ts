@@ -22,6 +22,7 @@ export const recoverChoose = definePureAction({
   name: 'recover.choose',
   title: 'choose how to recover',
   doc: "Chooses the recovery method and the data to use, based on recover.survey and the operator's inputs. Refuses if recovery is not possible. Does not contact any host.",
+  names: { host: 'location' },
   subject: ['cluster'],
   input: chooseInput,
   output: recoveryChoice,

@@ -22,6 +22,8 @@ export const backupDrill = defineAction({
   title: 'test a backup by restoring it',
   doc: "Restores a decrypted backup to a temporary directory on a host and starts a temporary single-member etcd from it on loopback. Compares the revision, key count and key hash with the backup's manifest, and a sample of keys with the running cluster. Removes the restored data afterwards. Does not change the cluster.",
   effect: 'change',
+  needs: ['host'],
+  unattended: true,
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster that the backup belongs to'),

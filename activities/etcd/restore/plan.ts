@@ -75,6 +75,9 @@ export const recoverPlan = defineAction({
   title: 'choose the hosts of the restored cluster',
   doc: "Chooses a host for each member of the cluster to restore. A member keeps its own host if that host is reachable over SSH. Otherwise, the member is assigned a reachable spare. If there is no spare, the member is left without a host and the cluster starts with fewer members. Returns the initial cluster and the token for the restore. Refuses if a host is unreachable and not listed in acknowledgeUnreachable, or if a member's write-ahead log is not where the inventory specifies. Also refuses if a host's etcd version is too old for the data, if a host has too little free space, or if a spare cannot start its member. Changes nothing.",
   effect: 'read',
+  needs: ['host'],
+  names: { snapshotHost: 'location', survivor: 'host' },
+  recovery: 'plan',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

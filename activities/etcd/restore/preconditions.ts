@@ -1,4 +1,3 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
@@ -15,6 +14,7 @@ import { readOwner } from '../managers/owner.ts'
 import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { askScript } from '../host/ask.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const inputs = ['cluster', 'host']
 

@@ -8,6 +8,8 @@ export const probeWrite = defineAction({
   title: 'write a key and read it back',
   doc: 'Verifies that the cluster serves writes and reads, for example after a restore. Writes a reserved key through each member, reads it back through every member, and removes it.',
   effect: 'change',
+  needs: ['api'],
+  unattended: true,
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

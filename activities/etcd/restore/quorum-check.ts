@@ -10,6 +10,8 @@ export const quorumCheck = defineAction({
   title: 'check whether quorum is lost',
   doc: 'Checks whether each member has a leader and serves a linearizable read. Quorum is lost only if every member fails this check. A member that does not respond to the worker may still be serving clients, so it is also checked from its own host. If that is not possible, the member is checked from all other hosts.',
   effect: 'read',
+  needs: ['api', 'host'],
+  recovery: 'check',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { hex32, snapshotStatus } from '../backup/snapshot-script.ts'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { KeyspaceHash } from '../client/answers.ts'
 import { ActionError } from '../../common/failure.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The data directory of a stopped member. */
 export interface Stopped {

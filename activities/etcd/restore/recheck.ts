@@ -19,6 +19,7 @@ export const recoverRecheck = defineAction({
   title: 'check whether the cluster regained quorum',
   doc: 'Checks for signs that a cluster has had quorum since recover.survey, which can happen while an approval is pending: a member that has a leader, or a log with newer committed entries. Does not read any database. Changes nothing.',
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input,
   output: z.strictObject({

@@ -1,17 +1,17 @@
 import { z } from 'zod'
+import { dirname } from 'node:path/posix'
 import { defineAction, type ActionContext } from '../../engine/action/action.ts'
 import { lineOf } from '../backup/snapshot-script.ts'
 import { movable } from '../data/preconditions.ts'
 import { programsInstalled, roomForRestore, runbookForLoss } from './preconditions.ts'
 import { type EtcdHost, etcdHost, runScript } from '../host/etcd-host.ts'
-import { peerUrl, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { externalWalDir, logWithin, stagingPath } from '../host/names.ts'
 import { scratchName } from '../host/places.ts'
 import { madeByFile } from '../host/made-by-run.ts'
-import { dirname } from 'node:path/posix'
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
 import { durableFunctions } from '../../host/files/shell-functions.ts'
+import { peerUrl, type EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The inputs of both actions that restore a snapshot. */
 export const snapshotForMember = z.strictObject({
@@ -35,6 +35,7 @@ export const stageSnapshot = defineAction({
   title: 'stage the restored snapshot',
   doc: 'Restores a snapshot to a separate directory on the same disk as the data directory, so that etcd.restore only has to rename the staged directory. Use the same inputs as for etcd.restore. The old member can keep running, and its data is not changed. snapshot.discard removes staged data that etcd.restore has not used.',
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['host', 'member'],
   input: snapshotForMember,
   output: z.strictObject({ path: z.string().describe('The directory of the restored data') }),

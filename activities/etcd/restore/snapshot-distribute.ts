@@ -1,7 +1,7 @@
 import { basename } from 'node:path/posix'
 import { z } from 'zod'
 import { isNoHost } from '../../../dsl/inventory/backup-settings.ts'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
 import { listOf } from '../../common/given.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
@@ -34,6 +34,7 @@ import { discardArgv } from './restore-stage.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { askScript, succeeds } from '../host/ask.ts'
 import { revokeKeyFor } from '../../host/copy/copy-key.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -93,6 +94,9 @@ export const snapshotDistribute = defineAction({
   title: 'send the snapshot to the hosts',
   doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. The worker decrypts and unpacks the snapshot in transit. The format (age, gzip, zlib, zip or zstd) is detected from the content. The maximum unpacked size is 32 GiB. If the snapshot has a manifest, the copies must match the manifest. A retry skips hosts that already have the snapshot. A later step of the same run with the same inputs reuses the copies.',
   effect: 'change',
+  needs: ['host'],
+  unattended: true,
+  names: { host: 'location', to: 'host' },
   subject: ['cluster'],
   input,
   output: distributed,
@@ -243,6 +247,8 @@ export const snapshotDiscard = defineAction({
   title: 'remove the copies of the snapshot',
   doc: 'Removes the copies that snapshot.distribute created in this run, and the data that etcd.restore.stage staged from them. The original snapshot is not removed, unless survivor.try took it and `survivor` is set.',
   effect: 'change',
+  needs: ['host'],
+  unattended: true,
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

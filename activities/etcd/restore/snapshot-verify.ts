@@ -44,6 +44,7 @@ export const snapshotVerify = defineAction({
   title: 'verify the snapshot',
   doc: "Checks a snapshot file on a host. The embedded SHA-256 must be correct, and etcdutl (etcdctl before 3.5) must be able to read the file. The snapshot must list a member of this cluster, and the host's etcd must be new enough for the data. An older etcd either fails to start with newer data or, before 3.6, starts and corrupts the data.",
   effect: 'read',
+  needs: ['host'],
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to restore'),
@@ -94,6 +95,7 @@ export const snapshotFits = defineAction({
   title: 'check that etcd can run the snapshot',
   doc: "Checks that a host's etcd is new enough for a snapshot that snapshot.verify has read on another host.",
   effect: 'read',
+  needs: ['host'],
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to restore'),

@@ -38,6 +38,7 @@ export const serviceStopServing = defineAction({
   title: 'back up and stop every cluster on the hosts',
   doc: "Stops etcd on several hosts, whether they run a healthy cluster, an unhealthy one or several. The quorum guard does not apply. Instead, it first takes a verified snapshot of each cluster that is serving, and stops nothing if that fails. The snapshots are encrypted like backups. They stay in backups/stopped in the host's work directory, where no recovery chooses them by itself and pruning does not remove them.",
   effect: 'disrupt',
+  needs: ['api', 'host', 'process'],
   service: 'stops',
   subject: ['cluster'],
   input: z.strictObject({

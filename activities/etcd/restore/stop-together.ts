@@ -29,6 +29,7 @@ export const serviceStopTogether = defineAction({
   title: 'stop etcd on several hosts at once',
   doc: 'Stops several members at the same time, deliberately breaking quorum. The quorum guard does not apply. Instead, the run must have taken a backup, and every member must be able to restart.',
   effect: 'disrupt',
+  needs: ['api', 'host', 'process'],
   service: 'stops',
   subject: ['cluster'],
   input: z.strictObject({

@@ -4,10 +4,10 @@ import type { Json } from '../../../dsl/program/program.ts'
 import type { Values } from '../../../dsl/util/json.ts'
 import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
 import { yesNoUnknown } from '../inspect/inspection.ts'
-import { finding } from '../messages/finding.ts'
 import { backupView } from '../backup/view.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
+import { finding } from '../../engine/action/finding.ts'
 
 const text = z.string()
 const whole = z.int()

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { dataLoss, loss } from './data-loss.ts'
 import { aloneOn } from '../../../dsl/inventory/cluster-model.ts'
-import { clientUrl } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
 import { snapshotFacts } from '../backup/snapshot-script.ts'
@@ -20,6 +19,7 @@ import { memberData, roomForCopy, survivorStopped } from './survivor-preconditio
 import { runThrowaway, throwawayFacts } from './throwaway.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { clientUrl } from '../../../dsl/etcd/layout.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster that the data belongs to'),
@@ -54,6 +54,7 @@ export const survivorTry = defineAction({
   title: "try a survivor's data",
   doc: "Copies a stopped member's data directory, starts a temporary etcd from the copy on loopback with --force-new-cluster, and reports what the copy contains. Takes a verified snapshot and removes the copy. Does not change the data directory.",
   effect: 'change',
+  needs: ['host'],
   input,
   ...shared,
   output: triedSurvivor,
@@ -91,6 +92,7 @@ export const survivorForce = defineAction({
   title: 'force a single-member cluster from a survivor',
   doc: "Turns a stopped member's data directory into a single-member cluster. Starts etcd on it once with --force-new-cluster, on loopback and outside the service manager, so the flag never appears in any configuration. Sets the member's peer URLs from its configuration and stops etcd. If a NOSPACE alarm is active, defragments the database and disarms the alarm. Retains a copy of the original data on the same disk. Afterwards, service.start can start the member. The member ID and cluster ID do not change, so the old data of all other members must stay fenced permanently.",
   effect: 'destroy',
+  needs: ['host', 'process'],
   ...shared,
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable, loss }),
   output: z.strictObject({

@@ -1,13 +1,5 @@
 import { judgeSetup } from './inventory.ts'
-import {
-  manualRemedy,
-  explain,
-  type RuleFinding,
-  found,
-  upkeep,
-  type FindingContext,
-} from '../messages/explain.ts'
-import type { Finding } from '../messages/finding.ts'
+import { explain, type RuleFinding, found, upkeep, type FindingContext } from '../messages/explain.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 import { judgeHistory } from './history.ts'
@@ -20,6 +12,7 @@ import { decideRecovery, judgeSplit } from './recovery.ts'
 import { confirming } from './replacement.ts'
 import { hasEnded } from './standing.ts'
 import { judgeSize, judgeVersions } from './versions.ts'
+import { type Finding, manualRemedy } from '../../engine/action/finding.ts'
 
 /** Applies all rules to an observation. Returns the findings in the order in which they should be handled. */
 export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine']): readonly Finding[] {

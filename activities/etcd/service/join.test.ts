@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { DataDirectory } from '../host/data-directories.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { judgeJoin } from './join.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const layout: EtcdLayout = {
   scheme: 'http',

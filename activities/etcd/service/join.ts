@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { memberStarted } from '../../../dsl/inventory/cluster-model.ts'
-import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
 import { readDataDirectories, type DataDirectory } from '../host/data-directories.ts'
@@ -17,6 +16,7 @@ import { refuseSecondInstance } from './never-on-both.ts'
 import { startPreconditions } from './preconditions.ts'
 import { startedMember, startEtcd } from './start.ts'
 import { etcdHost, type OnHost, type EtcdHost } from '../host/etcd-host.ts'
+import { type EtcdLayout, peerUrl } from '../../../dsl/etcd/layout.ts'
 
 interface Joining extends OnHost {
   readonly member: string
@@ -62,6 +62,7 @@ export const serviceJoin = defineAction({
   title: 'start a new member',
   doc: 'Starts etcd on a host that has no data, so that it joins its cluster as a new member. The member list must contain an unstarted member with this peer URL, and the data directory must be empty or missing. Otherwise, the action refuses. A member that has run before must not start without its data, because it would be missing writes that it acknowledged. Changes the owner of the data directory to the etcd user. If the member has already started to join, it is restarted with its data.',
   effect: 'change',
+  needs: ['api', 'host', 'process'],
   service: 'starts',
   subject: ['member', 'host'],
   input: z.strictObject({

@@ -1,11 +1,11 @@
 import { isIP } from 'node:net'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { bareAddress, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { forming, same, shown } from '../config/as-run.ts'
 import { sideOf } from '../config/member-urls.ts'
 import { variableOf, type FoundSettings } from '../settings/settings-text.ts'
 import type { NextSettings, Placed } from './next-settings.ts'
 import { breaks, type StartFinding } from './start-finding.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 export interface SettingsSeen {
   readonly host: string

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { startedWith } from '../config/running-etcd.ts'
 import { judgeNextStart, type NextStart } from './judge-next-start.ts'
 import { nextSettings } from './next-settings.ts'
 import type { SourceText, StartSources } from './start-sources.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const path = '/etc/etcd.env'
 const layout: EtcdLayout = {

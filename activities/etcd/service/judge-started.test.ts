@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { judgeStarted } from './judge-started.ts'
 import { listenerIn, type StartedEtcd } from './started-etcd.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const layout: EtcdLayout = {
   scheme: 'http',

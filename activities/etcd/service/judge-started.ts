@@ -1,9 +1,9 @@
 import { isIP } from 'node:net'
 import { bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { StartedEtcd } from './started-etcd.ts'
 import type { Port } from '../../host/inspect/ports.ts'
 import { etcdPorts } from '../host/etcd-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 export interface ExpectedStart {
   readonly host: string

@@ -17,7 +17,6 @@ import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { type Lab, startProcessLab } from '../../../lab/process.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { catalogue } from '../../catalogue.ts'
-import type { EtcdEnvironment } from '../client/environment.ts'
 import { createEnvironment } from '../../environment.ts'
 import { settingsIn } from '../config/config-file.ts'
 import { type Inspection, inspection } from '../inspect/inspection.ts'
@@ -29,9 +28,10 @@ import { layoutOn } from '../client/look-up.ts'
 import { exitCauses } from '../managers/known-exits.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { memoryRecord } from '../../../test/support/memory-record.ts'
+import type { Environment } from '../../engine/action/environment.ts'
 
 let lab: Lab
-let environment: EtcdEnvironment
+let environment: Environment
 let root: string
 const cluster = 'demo'
 

@@ -1,4 +1,3 @@
-import { peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { uncapitalized } from '../../../dsl/util/text.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import {
@@ -20,6 +19,7 @@ import { isOwnAddress } from '../config/own-addresses.ts'
 import { whyNoAnswer } from '../inspect/reached-by.ts'
 import { isMadeBy } from '../host/made-by-run.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { peerUrl } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Throws `RefusedError` if starting etcd on a host could create a second instance of a member or use stale data. Both

@@ -1,4 +1,3 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { formatOf, ifParsed, settingsFound } from '../config/config-file.ts'
 import { processSettings } from '../config/running-etcd.ts'
 import { environmentSettings } from '../settings/environment-file.ts'
@@ -7,6 +6,7 @@ import type { Found, SettingChanges, FoundSettings } from '../settings/settings-
 import { unitSettings } from '../settings/unit-settings.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { SourceText, StartSources } from './start-sources.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** A setting, with the file or other source that defines it. */
 export interface Placed extends Found {

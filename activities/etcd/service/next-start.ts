@@ -1,4 +1,3 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
@@ -20,6 +19,7 @@ import { readStartFiles } from './start-files.ts'
 import { findingText, type StartFinding } from './start-finding.ts'
 import { readStartSources, type StartSources } from './start-sources.ts'
 import { etcdHost, type OnHost, type EtcdHost } from '../host/etcd-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** Changes that a run will make on a host before the start. */
 export interface Planned {

@@ -1,4 +1,3 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { allOf, type Answer, yes } from '../../common/answer.ts'
 import { answerOf } from '../../common/answer-of.ts'
@@ -16,6 +15,7 @@ import { isStartSound, checkNextStart } from './next-start.ts'
 import type { StartFinding } from './start-finding.ts'
 import { readStartSources } from './start-sources.ts'
 import { etcdHost, type OnHost, type EtcdHost } from '../host/etcd-host.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 export const serviceManagerRight: Precondition<OnHost> = {
   name: 'service-manager-right',

@@ -12,6 +12,8 @@ export const serviceRestart = defineAction({
   title: 'restart etcd',
   doc: 'Stops etcd on a host and starts it again with the same data. Both happen in one job on the host, so the member comes back even if the worker dies in between. Runs the checks of service.stop before the stop and those of service.start after the start.',
   effect: 'disrupt',
+  needs: ['api', 'host', 'process'],
+  unattended: true,
   subject: ['host', 'cluster'],
   example: { cluster: 'demo', host: 'host-1' },
   input: z.strictObject({

@@ -1,7 +1,7 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { readOutput } from '../host/ask.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** A certificate or key that a setting refers to, with its path on the host. */
 export interface TlsFile {

@@ -1,8 +1,8 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { processSettings } from '../config/running-etcd.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { outputOf } from '../host/ask.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** A file or other text that affects how etcd starts. */
 export interface SourceText {

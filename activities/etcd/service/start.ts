@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
@@ -16,6 +15,7 @@ import { shellScript } from '../../common/shell-script.ts'
 import { isUntouched, logMarkIn, startProbeArguments, startedIn } from './started-etcd.ts'
 import { wrongDataAdvice, judgeStarted } from './judge-started.ts'
 import { durableFunctions } from '../../host/files/shell-functions.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** The output of an action that starts a member. */
 export const startedMember = z.strictObject({

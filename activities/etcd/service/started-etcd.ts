@@ -1,7 +1,7 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { logOf } from '../host/names.ts'
 import { readIdentity } from '../host/wal-head.ts'
 import { addressInProc, type Port } from '../../host/inspect/ports.ts'
+import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** An etcd process on a host, as `/proc` shows it. */
 export type StartedEtcd = Readonly<ReturnType<typeof processIn>>

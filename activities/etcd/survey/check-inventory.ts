@@ -4,11 +4,11 @@ import type { Environment } from '../../engine/action/environment.ts'
 import { createReadingContext } from '../../engine/execute/reading-context.ts'
 import { tlsSource } from '../client/tls-files.ts'
 import { explain, found } from '../messages/explain.ts'
-import type { Finding } from '../messages/finding.ts'
 import { askingEachHostOnce } from '../observe/observe.ts'
 import { diagnose } from '../rules/diagnose.ts'
 import { type InventoryFinding, judgeInventory } from '../rules/inventory.ts'
 import { observeWithHistory } from './survey.ts'
+import type { Finding } from '../../engine/action/finding.ts'
 
 /** A finding about the inventory, with the expected and the observed state. */
 export interface Difference extends Finding {

@@ -4,11 +4,11 @@ import { died, down, readable, sampleSurvey, silent, wiped } from '../../../test
 import { noBackup } from '../backup/view.ts'
 import { type HostFinding, judgeQuorum } from '../guard/quorum-lost.ts'
 import { quorumOf } from '../inspect/serving.ts'
-import type { Finding } from '../messages/finding.ts'
 import { type Observation, type ObservedHost, unknownHost } from '../observe/observation.ts'
 import { diagnose } from '../rules/diagnose.ts'
 import { reportRecovery } from './recovery-report.ts'
-import { adviceOf } from './survey.ts'
+import type { Finding } from '../../engine/action/finding.ts'
+import { adviceOf } from '../../engine/action/advice.ts'
 
 type Host = Partial<ObservedHost>
 

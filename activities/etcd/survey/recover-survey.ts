@@ -20,6 +20,8 @@ export const recoverSurvey = defineAction({
   title: 'assess damage',
   doc: 'Assesses a cluster that has lost quorum: the state, data and log of each host, and all backups. Compares two recovery methods: forming a new cluster from the most up-to-date data directory, and restoring the latest valid backup. Reports what each method would lose and recommends one. Changes nothing.',
   effect: 'read',
+  needs: ['api', 'host'],
+  recovery: 'survey',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -3,7 +3,6 @@ import { membersIn } from '../../../dsl/inventory/member-status.ts'
 import type { BackupView } from '../backup/view.ts'
 import { noPoint, type RestorePoint } from '../changes/point.ts'
 import { explain } from '../messages/explain.ts'
-import { sentences } from '../messages/finding.ts'
 import type { Observation } from '../observe/observation.ts'
 import { losesByWay, needlessRestore, survivorLoss } from '../restore/sentences.ts'
 import {
@@ -20,6 +19,7 @@ import { lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 import { countOf } from '../../../dsl/util/text.ts'
 import { judgeHistory } from '../rules/history.ts'
 import { conflictsOf, historyToRecover } from './lost-history.ts'
+import { sentences } from '../../engine/action/finding.ts'
 
 /** Inputs to the recovery report other than the observed cluster state. */
 export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {

@@ -3,12 +3,11 @@ import { defineAction } from '../../engine/action/action.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { backupLocations, type Backups, backupWarnings, findBackups } from '../backup/store.ts'
 import { inspection } from '../inspect/inspection.ts'
-import { type Finding, finding, sentences } from '../messages/finding.ts'
 import { setAsideByRestore } from '../observe/moves.ts'
 import { certificate, databaseSeen, hostSeen, move, type Observation, way } from '../observe/observation.ts'
 import { askingEachHostOnce, observe, type Parts } from '../observe/observe.ts'
 import { diagnose } from '../rules/diagnose.ts'
-import { checkRemedies } from '../../engine/action/check-remedies.ts'
+import { planRemedies } from '../../engine/action/check-remedies.ts'
 import { sshLine } from './ssh-line.ts'
 import { hostLines, memberLines, networkLines, summaryOf } from './tables.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
@@ -16,41 +15,20 @@ import { withinTime } from '../../common/within-time.ts'
 import { clusterHistory, noHistory } from '../history/copy.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
 import { withHistory } from '../observe/history.ts'
+import { adviceFields, adviceOf, noStep } from '../../engine/action/advice.ts'
 
 const text = z.string()
-
-/** The recommended next step. */
-const next = z.strictObject({
-  command: text.describe('The command to type; "" if there is none'),
-  kind: z
-    .enum(['none', 'run', 'shell', 'person'])
-    .describe(
-      '"run": start a runbook. "shell": run a command on a host. "person": an operator must fix something, then run the command if there is one. "none": nothing is urgent, and any command is routine maintenance',
-    ),
-  text: text.describe('The advice'),
-  runbook: text.describe('The runbook that the command starts; "" if there is none'),
-  inputs: z
-    .record(text, text)
-    .describe('The runbook inputs as typed on the command line, excluding the cluster'),
-  host: text.describe('The host to act on; "" if the advice is not specific to a host'),
-  script: text.describe('For "shell": the command to run as root on that host'),
-})
 
 /** The output of `etcd.survey`. */
 export const surveyed = z.strictObject({
   summary: text.describe('One-line summary of the cluster'),
   warnings: z.array(text).describe('Risks found in the inventory, such as backups stored only on members'),
-  advice: z.array(text).describe('Recommendations for the cluster, most urgent first'),
-  next: next.describe('The top recommendation in machine-readable form'),
-  findings: z
-    .array(finding)
-    .describe('Problems found, with evidence and remedies, in the same order as the advice'),
+  ...adviceFields,
   history: clusterHistory.describe('The place of each copy of the data in the history of the cluster'),
   moves: z.array(move).describe('Moves that were interrupted'),
   setAside: z
     .array(z.strictObject({ host: text.describe('The host'), path: text.describe('The directory') }))
     .describe('Data that an interrupted restore moved aside but did not replace'),
-  runbooks: z.array(text).describe('The runbooks in the advice, in the same order'),
   unknown: z.array(text).describe('Checks that could not be completed, with reasons'),
   memberLines: z.array(text).describe('Member table, as lines of text'),
   hostLines: z.array(text).describe('Host table, as lines of text'),
@@ -70,23 +48,12 @@ export const surveyed = z.strictObject({
   ),
 })
 
-export type NextStep = z.output<typeof next>
-
-const noStep: NextStep = {
-  command: '',
-  kind: 'none',
-  text: '',
-  runbook: '',
-  inputs: {},
-  host: '',
-  script: '',
-}
-
 export const survey = defineAction({
   name: 'etcd.survey',
   title: 'inspect all members and hosts',
   doc: "Examines a cluster and returns findings with remedies. Checks every member as etcd.inspect does, and checks every host over SSH: service, data, disk, clock, certificates, installed version, peer port connectivity, and anything that would prevent the next start. Reads etcd's log to determine why a member exited, and finds leftovers from interrupted runs. Compares the served data with the members' logs, the backups and the last inspection to find lost writes. Works even if members or hosts are down or quorum is lost, and reports any checks that could not be completed. Changes nothing.",
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to inspect'),
@@ -111,13 +78,7 @@ export const survey = defineAction({
     const cluster = clusterNamed(context.inventory, name)
     const seen = await observeWithHistory({ cluster, context: askingEachHostOnce(context) }, { hash, setup })
     const found = diagnose(seen, (host, script) => sshLine(context.inventory, host, script))
-    const tryPlan = plan ? context.tryPlan : undefined
-    const findings = tryPlan
-      ? await checkRemedies(found, ({ runbook, inputs }) => {
-          context.progress({ text: `found ${found[0]?.code}; checking the plan of ${runbook}` })
-          return tryPlan(runbook, { cluster: name, ...inputs })
-        })
-      : found
+    const findings = plan ? await planRemedies(found, name, context) : found
     const closed = seen.running.flatMap((each) => each.closed || [])
     return {
       ...adviceOf(seen, findings),
@@ -163,29 +124,4 @@ export async function observeWithHistory(
   )
   const unread = 'why' in listed ? [listed.why] : silent.length > 0 ? found.unknown : []
   return withHistory(scope, { ...seen, unknown: [...seen.unknown, ...unread] }, found, parts.hash)
-}
-
-/** Converts findings into human-readable advice and a next step. */
-export function adviceOf(
-  { cluster, unknown }: Observation,
-  findings: readonly Finding[],
-): Pick<z.output<typeof surveyed>, 'advice' | 'next' | 'runbooks'> {
-  const steps = findings.map(({ severity, message, host, remedy }): NextStep => {
-    const { kind, command, runbook, inputs, script } = remedy
-    const step = { command, runbook: command && runbook, inputs, host, script }
-    return { ...step, kind: severity === 'upkeep' ? 'none' : kind, text: sentences(message, remedy.text) }
-  })
-  const nothing =
-    unknown.length === 0
-      ? `${cluster} is healthy. No action is needed.`
-      : `The members of ${cluster} are healthy, but some checks could not be completed: ${unknown.join(' ')}`
-  const [first = { ...noStep, text: nothing }] = steps
-  return {
-    // Maintenance that cannot run yet must not hide maintenance that can, and that may unblock it.
-    next: (first.kind === 'none' && steps.find(({ command }) => command !== '')) || first,
-    advice: [first, ...steps.slice(1)].map((step) =>
-      sentences(step.text, step.command && `Command: ${step.command}`),
-    ),
-    runbooks: [...new Set(findings.map(({ remedy }) => remedy.runbook).filter(Boolean))],
-  }
 }

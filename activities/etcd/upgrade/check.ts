@@ -19,6 +19,7 @@ export const binaryCheck = defineAction({
   title: 'check that a version accepts the current settings',
   doc: "Checks whether a staged etcd version accepts the host's etcd settings, both those in the configuration and those of the running process. Reports each rejected setting, with a replacement if one is known. Does not start a member.",
   effect: 'read',
+  needs: ['host'],
   subject: ['host', 'version'],
   input: onHostInput.extend({
     version: z.string().describe('The version, which must be staged on the host'),

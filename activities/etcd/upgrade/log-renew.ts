@@ -18,6 +18,7 @@ export const logRenew = defineAction({
   title: 'snapshot past incompatible log entries',
   doc: 'Forces every member to take a new raft snapshot so that its log no longer contains entries that the next minor version cannot replay. 3.7 cannot replay entries written by 3.5, and 3.6 cannot replay a member move if another member has since reused the old peer URL. The snapshot is triggered by appending log entries that do not change any keys or the revision, which takes a few seconds per 10,000 entries. Does nothing if no member needs a snapshot. A raft snapshot is not a backup.',
   effect: 'change',
+  needs: ['api', 'host', 'process'],
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({

@@ -25,6 +25,8 @@ export const binaryMatch = defineAction({
   title: "match the members' etcd version",
   doc: 'Installs the same etcd version on a host as on another host. The installation works like etcd.binary.stage and etcd.binary.switch. Compares the binaries that the two services start. For a container, the binary in the image is used. Does nothing if the versions match. Also does nothing if the versions differ only in the patch version and the exact version is unavailable. Static pods need no change because the manifest specifies the image. Use etcd.binary.restore to switch back.',
   effect: 'change',
+  needs: ['host', 'process'],
+  names: { from: 'host' },
   subject: ['host', 'from'],
   input,
   output: z.strictObject({

@@ -1,7 +1,7 @@
 import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
-import type { CommandObserver, CommandSent } from '../../host/ssh/hosts.ts'
+import type { CommandSent } from '../../host/ssh/hosts.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { findPresentImage } from './pod-image.ts'
@@ -9,6 +9,7 @@ import { findProgramSource } from './can-stage.ts'
 import { stageOn } from './stage.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { durableFunctions } from '../../host/files/shell-functions.ts'
+import type { ObserverAt } from '../../engine/action/environment.ts'
 
 /**
  * Installs the etcd binaries on static pod hosts on demand, because these hosts only have etcd inside a container.
@@ -18,10 +19,7 @@ import { durableFunctions } from '../../host/files/shell-functions.ts'
  *
  * `bare` is a context whose hosts do not use this observer. `at` overrides the host's address in the inventory.
  */
-export function withEtcdBinaries(
-  bare: ActionContext,
-  observer?: CommandObserver,
-): (at?: string) => CommandObserver {
+export function withEtcdBinaries(bare: ActionContext, observer: ObserverAt): ObserverAt {
   const brought = new Map<string, Promise<void>>()
   return (at) => async (sent) => {
     const cluster = clusterNeeding(bare.inventory, sent)
@@ -33,7 +31,7 @@ export function withEtcdBinaries(
       brought.set(sent.host, bringing)
       await bringing
     }
-    return (await observer?.(sent)) ?? (async () => undefined)
+    return (await observer(at)?.(sent)) ?? (async () => undefined)
   }
 }
 

@@ -38,6 +38,7 @@ export const binaryStage = defineAction({
   title: 'stage the etcd binaries on the hosts',
   doc: "Copies etcd, etcdctl and etcdutl for a version to VERSIONSDIR/VERSION on all hosts in parallel. The binaries come from the cluster's `binaries` directory on the worker's machine and are verified by SHA-256 on both ends. For a static pod, the host's container runtime also fetches the image for the staged version. The image also contains the binaries. Reuses binaries that are already on a host. Does not affect a running etcd. Refuses if the binaries on a host differ from the worker's or report a different version.",
   effect: 'change',
+  needs: ['host'],
   subject: ['version', 'cluster'],
   input,
   output: z.strictObject({

@@ -21,6 +21,7 @@ export const binarySwitch = defineAction({
   title: 'switch the etcd binaries to a version',
   doc: "Switches a host's binDir to a staged version. If binDir is a symlink, it is pointed at VERSIONSDIR/VERSION. Otherwise, each binary in binDir is replaced with a symlink to the staged binary. For a static pod, the image in the manifest is updated. Binaries owned by a Debian package are diverted so that package updates leave the symlinks alone. Saves the previous symlinks or binaries for etcd.binary.restore. A running etcd is not affected; the new version takes effect on the next start.",
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['host', 'version'],
   input: onHostInput.extend({
     version: fullVersion.describe('The version, which must be staged on the host'),
@@ -94,6 +95,7 @@ export const binaryRestore = defineAction({
   title: 'restore the previous etcd binaries',
   doc: "Restores a host's binDir to its state before this run switched versions. Does nothing if this run did not switch versions on the host. The runbook must first check that the cluster version has not changed.",
   effect: 'change',
+  needs: ['host', 'process'],
   subject: ['host', 'cluster'],
   input: onHostInput,
   output: z.strictObject({

@@ -34,6 +34,7 @@ export const upgradeCheck = defineAction({
   title: 'check that the cluster can be upgraded',
   doc: 'Checks whether a cluster can be upgraded to a version. An upgrade must go one minor version at a time, start from a sufficiently recent patch release, and not target a release with known data loss bugs. Also checks for v2 store keys before an upgrade to 3.6, and for authentication before an upgrade to 3.5. On hosts where the version is staged, checks that the target version accepts the current settings. Reports any blockers and the order in which to upgrade the members: followers by name, then the leader. Changes nothing.',
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster', 'version'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
@@ -136,6 +137,7 @@ export const downgradeCheck = defineAction({
   title: 'check that the cluster can be downgraded',
   doc: 'Checks whether a cluster can be downgraded to a version. A downgrade goes one minor version at a time and requires every member to be reachable. On hosts where the version is staged, also checks that the target version accepts the current settings. Reports any blockers and the order in which to downgrade the members: followers by name, then the leader. Changes nothing.',
   effect: 'read',
+  needs: ['api', 'host'],
   subject: ['cluster', 'version'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -1,12 +1,14 @@
 import { networkInterfaces } from 'node:os'
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
-import type { EtcdLayout, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { cached } from '../../../dsl/util/cached.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { type Contender, firstReached, type Reached, type Unreached } from './race.ts'
 import type { Connection } from './connection.ts'
 import type { ConnectionPool } from './pool.ts'
+import { endpointsOf } from '../../../dsl/inventory/sections.ts'
+import type { MemberEndpoint } from '../../../dsl/plugin/inventory-section.ts'
 
 /** A member's host, used as the origin of connections to that member. */
 export type OwnHost = ReturnType<typeof ownHost>
@@ -67,8 +69,8 @@ const machineOf = ({ address, ssh }: Host): string =>
   `${isLoopback(address) ? 'loopback' : normalAddress(address)} ${ssh.via}`
 
 const layoutsByMachine = cached(({ hosts, clusters }: Inventory) => {
-  const layouts = new Map<string, readonly EtcdLayout[]>()
-  for (const [name, layout] of Object.values(clusters).flatMap(({ etcd }) => Object.entries(etcd))) {
+  const layouts = new Map<string, readonly MemberEndpoint[]>()
+  for (const [name, layout] of Object.values(clusters).flatMap((one) => Object.entries(endpointsOf(one)))) {
     const machine = hosts[name] && machineOf(hosts[name])
     if (machine !== undefined) layouts.set(machine, [...(layouts.get(machine) ?? []), layout])
   }

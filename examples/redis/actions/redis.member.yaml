@@ -14,6 +14,7 @@ outputs:
   down: { type: boolean, description: Nothing is listening on the server's port }
   leader: { type: boolean, description: The server reports that it is the primary }
   why: { description: Why the server is unhealthy }
+  finding: { description: The code of the problem if the kind has a remedy for it }
   version: { description: The Redis version }
 # Field reference: https://redis.io/docs/latest/commands/info/
 stopOnError: true
@@ -26,7 +27,7 @@ run: |
   watched=$(ask "${INVENTORY_HOST_VAR_SENTINEL_PORT:-26379}" sentinel master "$name")
   sentinel() { printf '%s\n' "$watched" | sed -n "/^$1\$/{n;p;q;}"; }
 
-  why= down=false leader=false healthy=false
+  why= finding= down=false leader=false healthy=false
   [ "$(field role)" != master ] || leader=true
   case $info in *'Connection refused') down=true ;; esac
   if [ $down = true ]; then why="nothing is listening on its port"
@@ -40,6 +41,10 @@ run: |
   elif [ "$(field master_host):$(field master_port)" != "$(sentinel ip):$(sentinel port)" ]; then
     why="it is not replicating from the primary that its Sentinel reports"
   fi
+  if [ $down = true ] && [ "$(sentinel flags)" = master ] &&
+    [ "$(timeout 3 redis-cli -h "$(sentinel ip)" -p "$(sentinel port)" role 2>&1 | head -n 1)" = master ]; then
+    finding=replica-stopped
+  fi
   [ -n "$why" ] || healthy=true
-  printf '{"healthy":%s,"down":%s,"leader":%s,"why":"%s","version":"%s"}\n' \
-    $healthy $down $leader "$why" "$(field redis_version)"
+  printf '{"healthy":%s,"down":%s,"leader":%s,"why":"%s","finding":"%s","version":"%s"}\n' \
+    $healthy $down $leader "$why" "$finding" "$(field redis_version)"

@@ -6,12 +6,13 @@ import { portRules } from '../../../activities/etcd/dependents/nftables.ts'
 import { type Inspection, inspection } from '../../../activities/etcd/inspect/inspection.ts'
 import { checkInventory } from '../../../activities/etcd/survey/check-inventory.ts'
 import { serviceManager } from '../../../activities/etcd/managers/manager.ts'
-import type { AfterSteps, Inventory, SshSettings } from '../../../dsl/inventory/inventory.ts'
+import type { Inventory, SshSettings } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { eventually } from '../../support/until.ts'
 import { type Acting, actingOn, withDemo } from '../../hosts/acting.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
+import type { AfterSteps } from '../../../dsl/etcd/layout.ts'
 
 /**
  * Hosts with an unusual configuration. On h4, SSH listens on port 2222 and permits two sessions, and the login shell is

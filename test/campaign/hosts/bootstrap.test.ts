@@ -2,7 +2,6 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { settingsIn } from '../../../activities/etcd/config/config-file.ts'
-import type { EtcdConfig } from '../../../dsl/inventory/inventory.ts'
 import { until } from '../../support/until.ts'
 import { type Started } from '../../support/world.ts'
 import {
@@ -17,6 +16,7 @@ import {
 import { describeOnHosts, type HostsWorld, startHostsWorld, versionOf } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
 import { decide, failureMessage, failureOf, waitingOf } from '../../hosts/decisions.ts'
+import type { EtcdConfig } from '../../../dsl/etcd/layout.ts'
 
 /** etcd-bootstrap on empty hosts: h1 to h3 get the members, h4 is a spare, h5 runs a DNS server and a discovery service. */
 describeOnHosts('a new cluster on bare hosts', () => {

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import type { NextStep } from '../../../activities/etcd/survey/survey.ts'
 import { apiServerPort } from '../../../lab/hosts/kubeadm/kubeadm.ts'
 import { hostAndPort } from '../../../lab/hosts/names.ts'
 import { startApiWriter } from '../../hosts/api-writer.ts'
@@ -7,6 +6,7 @@ import { approve } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { moreWrites } from '../../support/recovery.ts'
 import { eventually } from '../../support/until.ts'
+import type { NextStep } from '../../../activities/engine/action/advice.ts'
 
 describeOnKubeadm('faults and manual repairs on a control plane', () => {
   let world: HostsWorld

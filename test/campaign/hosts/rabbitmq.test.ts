@@ -7,6 +7,7 @@ import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../
 import { until } from '../../support/until.ts'
 import { inventoryText } from '../../support/world.ts'
 import { repeatedByKills } from './kills.ts'
+import { expectConformance } from '../../support/conformance.ts'
 
 const example = resolve(__dirname, '../../../examples/rabbitmq')
 
@@ -72,6 +73,16 @@ describeOnHosts('RabbitMQ, with the files in examples/', () => {
     expect(await repeatedByKills(world, run)).toEqual([])
     expect(await started()).toEqual(before.map((count) => `${Number(count) + 1}`))
     expect(await messages('h1')).toBe('orders\t20')
+  })
+
+  test('it conforms', async () => {
+    await expectConformance({
+      ...{ world, cluster: 'queues', member: 'mq-2', code: 'member-down' },
+      ...{ remedy: 'rabbitmq-start-node', restart: 'rabbitmq-rolling-restart' },
+      stop: () => on('h2', 'systemctl stop rabbitmq-server.service'),
+      hasData: async () => (await messages('h2')).startsWith('orders'),
+    })
+    await until('all messages', async () => (await messages('h2')) === 'orders\t20')
   })
 
   test('a node that a queue needs is not taken out of service', async () => {

@@ -93,10 +93,11 @@ export function performCall(
         await recorded?.(outcome)
       }
     }
-  const { system } = environment
-  const prepareCommands: typeof system.prepareCommands = (bare, recording) =>
-    system.prepareCommands(bare, observed(recording))
-  const hooked = { ...environment, system: { ...system, prepareCommands } }
+  const connections = environment.connections.map((one): typeof one => ({
+    ...one,
+    prepareCommands: (bare, recording) => one.prepareCommands(bare, (at) => observed(recording(at))),
+  }))
+  const hooked = { ...environment, connections }
   const { signal } = new AbortController()
   const attempt = {
     id: `attempt-${++attempts}`,

@@ -46,7 +46,10 @@ async function play(site: Site, { accidents, password }: Sequence, story: string
     throw new Error('A healthy cluster got advice.')
   const sight = await witness.until('a healthy cluster', (seen) => whyUnhealthy(seen) === undefined)
   const essential = lostWrites(backedUp, sight)
-  if (essential.length > 0) throw new Error(`${essential.length} writes are lost that the first backup has.`)
+  if (essential.length > 0)
+    throw new Error(
+      `${essential.length} writes are lost that the first backup has. ${approved.map(({ message }) => message).join()}`,
+    )
   const unannounced = lostWrites(witness.acknowledged, sight).filter(({ key }) => {
     const copies = holders.filter(({ keys }) => keys.includes(key))
     return (

@@ -1,0 +1,32 @@
+import { recordOf } from '../../dsl/util/json.ts'
+import type { RunReader } from '../record/reader.ts'
+import { RecoveryCollector } from './recovery.ts'
+import { lostSurveyIn, surveyedMembers } from './survey.ts'
+
+export const etcdReader: RunReader = {
+  collectRecovery: () => new RecoveryCollector(),
+  releasedRecoveries: /^(etcd-recover|etcd-restore-|kubernetes-restore)/,
+  changesMembers: /^(service\.start|etcd\.member\.)/,
+  showsChange: (action, { problems }) => action === 'recover.recheck' && listOf(problems).length > 0,
+  membersWithoutQuorum(action, output) {
+    const survey = lostSurveyIn(action, output)
+    return survey && surveyedMembers(survey)
+  },
+  upkeep: {
+    'etcd.backup': { kind: 'backup', read: ({ takenAt }) => ({ atMs: Date.parse(String(takenAt)) }) },
+    'backup.drill': { kind: 'drill', read: ({ ok }) => (ok === true ? {} : undefined) },
+    'etcd.survey': { kind: 'certificates', read: firstExpiry },
+  },
+}
+
+function firstExpiry(output: Readonly<Record<string, unknown>>) {
+  const ofMembers = listOf(output['hosts'])
+    .filter(({ member }) => member !== '')
+    .map(({ certificates }) => listOf(certificates))
+  // An unreachable host may have the certificate that expires first.
+  if (ofMembers.length === 0 || ofMembers.some((list) => list.length === 0)) return undefined
+  const all = [...ofMembers.flat(), ...listOf(output['certificates'])]
+  return { endsMs: Math.min(...all.map(({ endsAt }) => Date.parse(String(endsAt)))) }
+}
+
+const listOf = (value: unknown) => (Array.isArray(value) ? value.map(recordOf) : [])

@@ -1,0 +1,46 @@
+import type { Availability } from '../../views/availability.ts'
+import type { Recovery } from '../../views/recovery.ts'
+import type { AuditEvent } from './event.ts'
+
+type Output = Readonly<Record<string, unknown>>
+
+/** What a plugin supplies to reports and metrics. It reads its actions' events, including those of earlier releases. */
+export interface RunReader {
+  /** Starts collecting the figures of a recovery from one run. */
+  readonly collectRecovery?: () => {
+    add(event: AuditEvent, atMs: number): void
+    recovery(now: string, availability: Availability | undefined): Recovery | undefined
+  }
+  /** The runbooks of recoveries from releases that did not set `recovers` in `run.began`. */
+  readonly releasedRecoveries?: RegExp
+  /** The actions that can change the members without being disruptive. */
+  readonly changesMembers?: RegExp
+  /** True if an output shows that the cluster changed without the run. */
+  readonly showsChange?: (action: string | undefined, output: Output) => boolean
+  /** Returns the members if an output shows a cluster without quorum. */
+  readonly membersWithoutQuorum?: (
+    action: string | undefined,
+    output: unknown,
+  ) => readonly MemberState[] | undefined
+  /** By action: the fact that its output can establish. */
+  readonly upkeep?: Readonly<Record<string, UpkeepSource>>
+}
+
+export interface UpkeepSource {
+  readonly kind: 'backup' | 'drill' | 'certificates'
+  readonly read: (output: Output) => { readonly atMs?: number; readonly endsMs?: number } | undefined
+}
+
+export interface MemberState {
+  readonly name: string
+  readonly host: string
+  readonly version: string
+  readonly learner: boolean
+  readonly leads: boolean
+  /** The member is known to be serving clients. */
+  readonly serves: boolean
+  /** The member did not respond, so it may or may not be serving. */
+  readonly unknown?: boolean
+  readonly healthy: boolean
+  readonly why: string
+}

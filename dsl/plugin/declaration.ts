@@ -1,0 +1,34 @@
+import type { Values } from '../util/json.ts'
+
+type TypedInputs = Readonly<Record<string, string>>
+
+/** The part of a plugin that workflows and clients use. It must import no package. See docs/explanation/design.md. */
+export interface PluginDeclaration {
+  readonly name: string
+  /** Set if the plugin supplies the cluster kind of its name. */
+  readonly system?: SystemDeclaration
+  /** By runbook: inputs that make it ask before its first change, so that a proposal's approval carries over. */
+  readonly askFirst?: Readonly<Record<string, TypedInputs>>
+}
+
+export interface SystemDeclaration {
+  /** Read actions with the outputs of `cluster.inspect` and `cluster.diagnose`. */
+  readonly actions: { readonly health: string; readonly diagnosis: string }
+  /** The output of the diagnosis that contains the members, unless they are at the top level. */
+  readonly statusKey?: string
+  /** `inspect` runs the diagnosis. The `look` permission allows it. */
+  readonly runbooks: { readonly inspect: string; readonly backup?: string; readonly drill?: string }
+  /** The inputs with which the console starts `inspect`. */
+  readonly consoleInputs: Values
+  readonly alerts?: StandardAlerts
+}
+
+/** The names of a system's usual Prometheus alerts. They need no rule. */
+export interface StandardAlerts extends Readonly<Record<'all' | 'members' | 'quota' | 'space', RegExp>> {
+  /** The alert for a member that is down, if it has no label for that member. */
+  readonly memberDown: string
+  /** The codes of the findings that explain an alert about space. */
+  readonly spaceFindings: readonly string[]
+  /** The remedy for such an alert without such a finding. */
+  freeSpace(revision: number): { readonly runbook: string; readonly inputs: TypedInputs }
+}

@@ -1,0 +1,69 @@
+import type { z } from 'zod'
+import { addressHint } from '../util/address.ts'
+import type { ProblemDetails } from '../yaml/source.ts'
+import type { Path } from '../yaml/yaml-node.ts'
+
+/** What a plugin supplies to the inventory. `Parsed` becomes part of every `Cluster`. */
+export interface InventorySection<Shared extends z.ZodRawShape, Own extends z.ZodRawShape, Parsed> {
+  /** The keys under `defaults` and each host, and those under each cluster. */
+  readonly keys: { readonly shared: Shared; readonly cluster: Own }
+  /** Reports what the schema cannot. It is called after the engine's checks. */
+  check(source: SectionSource<Shared, Own>, report: SectionReport): void
+  /** Fills in the defaults. `resolve` makes a path on the worker's machine absolute. */
+  read(
+    source: SectionSource<Shared, Own>,
+    cluster: Written<Own> & ListedHosts,
+    resolve: (path: string) => string,
+  ): Parsed
+  /** By host. */
+  endpoints(cluster: Parsed): Readonly<Record<string, MemberEndpoint>>
+}
+
+type Written<Keys extends z.ZodRawShape> = z.output<z.ZodObject<Keys>>
+type WorkDir = { readonly workDir?: string | undefined }
+
+interface ListedHosts extends Readonly<Record<'spares' | 'leftOut', readonly string[]>> {
+  readonly kind?: string | undefined
+  readonly members: Readonly<Record<string, string>>
+}
+
+/** The part of an inventory file that a section can read. */
+export interface SectionSource<Shared extends z.ZodRawShape, Own extends z.ZodRawShape> {
+  readonly defaults: Written<Shared> & WorkDir
+  readonly hosts: Readonly<Record<string, Written<Shared> & WorkDir & { readonly address: string }>>
+  readonly clusters: Readonly<Record<string, Written<Own> & ListedHosts>>
+}
+
+export interface SectionReport {
+  readonly problems: readonly unknown[]
+  atValue(path: Path, problem: ProblemDetails): void
+  atKey(path: Path, problem: ProblemDetails): void
+  requireHost(path: Path, host: string): void
+}
+
+/** Where a member listens and keeps its data. */
+export interface MemberEndpoint extends Readonly<Record<'clientPort' | 'peerPort', number>> {
+  readonly address: string
+  readonly clientAddress?: string
+  readonly dataDir: string
+  readonly hasTls: boolean
+  /** True if only root can start and stop it. */
+  readonly needsRoot: boolean
+}
+
+export const wrongAddress = (address: string): ProblemDetails => ({
+  code: 'WRONG_VALUE',
+  message: `"${address}" is not a valid host name or IP address.`,
+  hint: addressHint(address),
+})
+
+export const hostsIn = ({ members, spares, leftOut }: ListedHosts): readonly string[] => [
+  ...Object.values(members),
+  ...spares,
+  ...leftOut,
+]
+
+export const workDirOf = (
+  { defaults, hosts }: { defaults: WorkDir; hosts: Readonly<Record<string, WorkDir>> },
+  host: string,
+): string => hosts[host]?.workDir ?? defaults.workDir ?? '/var/lib/quorate'
