@@ -37,7 +37,10 @@ steps:
         - { kind: effect, code: outage, text: '${{ inputs.cluster }} is down until it is recovered.' }
         - kind: note
           text: No data is changed. If you then bring back other data, the writes served now remain in that backup.
-      message: ${{ steps.before.advice[0] }}
+      message: >-
+        ${{ steps.before.advice[0] }}
+        ${{ steps.before.history.copies.map(c, c.keys.size() > 0 && !c.lost,
+        'The data on ' + c.host + ' has writes of its own (latest keys: ' + c.keys.join(', ') + ').').join(' ') }}
   - id: stop
     uses: service.stopServing
     with: { hosts: '${{ vars.hosts }}' }

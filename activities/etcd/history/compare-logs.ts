@@ -53,6 +53,15 @@ export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison
   }
 }
 
+/**
+ * Applies the commit index that a running member reports. Its log lags, because a new commit index alone is not
+ * flushed. Source: etcd's raft, `MustSync`.
+ */
+export const committedTo = (log: WalSegment, commit = 0): WalSegment => ({
+  ...log,
+  end: { ...log.end, commit: Math.max(log.end.commit, Math.min(commit, log.end.index)) },
+})
+
 const mostKeys = 10
 
 /** Returns the names of the keys that were written last, newest first. */

@@ -23,6 +23,9 @@ export const placedCopy = z.strictObject({
     .boolean()
     .describe('True if the cluster once had this data, and no recorded restore explains its loss'),
   overtaken: z.boolean().describe('True if the served data has had more writes since the two parted'),
+  superseded: z
+    .boolean()
+    .describe('True for a backup of a temporary history, after which the original data returned'),
 })
 
 export type PlacedCopy = z.output<typeof placedCopy>

@@ -59,7 +59,10 @@ export function lostAmong(expected: readonly ExpectedBackup[], served: HistoryPo
     .map(({ one, place }) => {
       const { host, path } = one.backup
       const overtaken = !exceeds(one.revision, served.revision)
-      return copyOf(one, { kind: 'backup', host, path, at: one.at, place, lost: true, overtaken })
+      const superseded = proven.some(
+        ({ wasUndone, at, revision }) => wasUndone && at < one.at && exceeds(revision, one.revision),
+      )
+      return copyOf(one, { kind: 'backup', host, path, at: one.at, place, lost: true, overtaken, superseded })
     })
     .toSorted((a, b) => b.revision - a.revision)
 }

@@ -6,6 +6,7 @@ import { copyOf, memberKey, type PlacedCopy } from './copy.ts'
 import { lineageIn } from './expected.ts'
 import { type CopyEvidence, hasOwnWrites, type HistoryPoint, placeOf } from './place.ts'
 import { compareWithServed } from './served.ts'
+import { committedTo } from './compare-logs.ts'
 
 /** A data directory on a host. */
 export interface HostData extends CopyEvidence {
@@ -14,6 +15,8 @@ export interface HostData extends CopyEvidence {
   readonly memberId: string
   /** The directory of its write-ahead log; "" if it cannot be read. */
   readonly wal: string
+  /** The commit index that it reports, if it is running. */
+  readonly commit?: number | undefined
 }
 
 /** Adds the evidence of a directory's log, if both it and the serving member's log can be read. */
@@ -21,7 +24,10 @@ export async function withLogEvidence(serving: EtcdHost, data: HostData): Promis
   if (data.wal === '') return data
   const { context } = serving
   const read = await attempt(async () =>
-    compareWithServed(serving, await readWalSegment(context.host(data.host), data.wal, context.signal)),
+    compareWithServed(
+      serving,
+      committedTo(await readWalSegment(context.host(data.host), data.wal, context.signal), data.commit),
+    ),
   )
   return 'value' in read ? { ...data, ...read.value } : data
 }

@@ -123,7 +123,7 @@ async function examineHistory(target: EtcdHost, member: string, own: StateOnHost
       path: layout.dataDir,
       wal: directory?.log ?? '',
       ...(directory?.identity ?? { clusterId: seen.clusterId, memberId: view.id }),
-      ...(view.reachable && { revision: view.revision }),
+      ...(view.reachable && { revision: view.revision, commit: view.raftIndex }),
     }),
   ])
   const { served, lost } = await findLostBackups(serving, found)

@@ -1,7 +1,7 @@
 import { messageOf } from '../../../dsl/util/text.ts'
 import { attempt } from '../../common/failure.ts'
 import type { Backups } from '../backup/store.ts'
-import { compareLogs, latestKeys, removesMember } from '../history/compare-logs.ts'
+import { compareLogs, latestKeys, removesMember, committedTo } from '../history/compare-logs.ts'
 import { type ClusterHistory, copyOf, noHistory, type PlacedCopy } from '../history/copy.ts'
 import { expectedBackups, lineageIn } from '../history/expected.ts'
 import { lostObservation, readLastObservation } from '../history/last-observation.ts'
@@ -39,18 +39,22 @@ export async function withHistory(
   return { ...seen, hosts, unknown, history: 'value' in read ? read.value : noHistory }
 }
 
-/** Marks the members that another one has removed, because they would exit as soon as they reach it. */
+/**
+ * Marks the members that must not be started. One that a peer has removed would exit as soon as it reaches that peer,
+ * and one whose data is on two hosts could vote twice.
+ */
 const withRemovals = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
   hosts.map((one) => {
     const peers = hosts.filter(({ member, clusterId }) => member !== '' && clusterId === one.clusterId)
-    return peers.some(({ segment }) => segment && removesMember(segment, one.memberId))
-      ? { ...one, removed: true }
-      : one
+    const isRemoved = peers.some(({ segment }) => segment && removesMember(segment, one.memberId))
+    const isCopied =
+      one.memberId !== '' && peers.filter(({ memberId }) => memberId === one.memberId).length > 1
+    return { ...one, ...(isRemoved && { removed: true }), ...(isCopied && { duplicated: true }) }
   })
 
 function dataOn({ host, path, wal, status, database, memberId, clusterId }: ObservedHost): HostData {
   const ids = { memberId: status?.memberId ?? memberId, clusterId: status?.clusterId ?? clusterId }
-  return { host, path, wal, ...ids, revision: (status ?? database)?.revision }
+  return { host, path, wal, ...ids, revision: (status ?? database)?.revision, commit: status?.raftIndex }
 }
 
 const byRevision = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
@@ -145,5 +149,5 @@ async function withoutQuorum(
 async function readLog({ context }: ClusterScope, seen: ObservedHost): Promise<WalSegment | undefined> {
   if (seen.segment || seen.wal === '') return seen.segment
   const read = await attempt(() => readWalSegment(context.host(seen.host), seen.wal, context.signal))
-  return 'value' in read ? read.value : undefined
+  return 'value' in read ? committedTo(read.value, seen.status?.raftIndex) : undefined
 }

@@ -173,6 +173,8 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   readonly masked?: boolean
   /** Set if a stopped member's log has the removal of this one. Only determined without quorum. */
   readonly removed?: true
+  /** Set if another member's host has data with the same member ID. Only determined without quorum. */
+  readonly duplicated?: true
   /** True if `obstacles` is complete. */
   readonly examined: boolean
   /** Set if etcd listens on an address that the host no longer has. */

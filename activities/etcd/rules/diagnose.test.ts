@@ -87,6 +87,18 @@ const findingsOf = (sample: Sample) =>
 /** Each row has a cluster state and the expected code and remedy of its first finding. */
 test.each<[string, Sample, string, string]>([
   // History.
+  [
+    'the original data has returned',
+    withCopy({ kind: 'backup', superseded: true }),
+    'writes-lost',
+    'run etcd-accept-loss',
+  ],
+  [
+    'two hosts have the data of one member',
+    twoDown({ ...stopped, duplicated: true }),
+    'quorum-data-lost',
+    'run etcd-recover',
+  ],
   ['a backup is ahead', withCopy({ kind: 'backup' }), 'writes-lost', 'run etcd-restore-over'],
   ['the stopped minority is ahead', oneDown(stopped, withCopy({})), 'writes-lost', 'run etcd-restore-over'],
   [

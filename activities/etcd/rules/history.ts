@@ -31,6 +31,7 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   const served = copyText({ ...history.served, at: '' })
   const evidence = { cluster, served, newer: newerTexts(lost), unmounted, unseen, restorable, overtaken }
   if (unmounted.length + unseen.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
-  if (!restorable) return found('writes-lost', evidence, { ...run('etcd-accept-loss'), discards: 'writes' })
+  if (copies.every(({ superseded }) => superseded))
+    return found('writes-lost', evidence, { ...run('etcd-accept-loss'), discards: 'writes' })
   return found('writes-lost', evidence, overtaken ? afterRepair(restoreOver(seen)) : restoreOver(seen))
 }

@@ -32,7 +32,7 @@ function dataFault(host: ObservedHost): HostStanding | undefined {
   if (['damagedLog', 'damagedDatabase', 'missingSnapshot'].includes(cause)) return 'damaged'
   const isUnreadable = host.damage !== '' || (host.memberId === '' && host.walElsewhere === '')
   if (isUnreadable && blockers(host).length === 0) return 'damaged'
-  if (host.removed) return 'failed'
+  if (host.removed ?? host.duplicated) return 'failed'
   // These two errors only occur on a start without data, and the host now has member data.
   const isOver = (cause === 'alreadyBootstrapped' || cause === 'unmatchedMembership') && host.memberId !== ''
   return (remedy === 'replace' && !isOver) || (cause === 'panic' && repeated) ? 'failed' : undefined

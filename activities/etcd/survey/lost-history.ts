@@ -8,7 +8,7 @@ import type { RecoverySurvey } from '../restore/survey-view.ts'
  * A majority is no evidence here, because it may consist of members that started empty.
  */
 export function historyToRecover({ history = noHistory, etcd, quorum }: Observation) {
-  const lost = lostCopies(history).filter(({ kind }) => kind !== 'observation')
+  const lost = lostCopies(history).filter(({ kind, superseded }) => kind !== 'observation' && !superseded)
   if (lost.length === 0 && !etcd.split) return undefined
   const { clusterId } = lost.find(({ kind }) => kind === 'backup') ?? lost[0] ?? history.served
   const isWrong = lost.length > 0 && quorum.lost === 'no'

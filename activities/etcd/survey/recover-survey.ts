@@ -14,6 +14,7 @@ import type { Backup } from '../backup/store.ts'
 import { lineageIn } from '../history/expected.ts'
 import { withHistory } from '../observe/history.ts'
 import { historyToRecover } from './lost-history.ts'
+import { lostCopies } from '../history/copy.ts'
 
 export const recoverSurvey = defineAction({
   name: 'recover.survey',
@@ -43,7 +44,15 @@ export const recoverSurvey = defineAction({
     const observing = observe(context, cluster, { hash: false, details: false })
     const clusterId = observing.then((seen) => clusterOfMembers(seen.hosts))
     const [observed, listed] = await Promise.all([observing, readRepository(context, cluster, clusterId)])
-    const seen = await withHistory({ context, cluster }, observed, listed, verify > 0)
+    let seen = await withHistory({ context, cluster }, observed, listed, verify > 0)
+    // Members with different histories can follow one leader. Only their hashes tell them apart.
+    if (seen.quorum.lost === 'no' && !seen.etcd.split && lostCopies(seen.history).length > 0)
+      seen = await withHistory(
+        { context, cluster },
+        await observe(context, cluster, { hash: true, details: false }),
+        listed,
+        true,
+      )
     const lost = historyToRecover(seen)
     const found = lost ? preferring(listed, lost) : listed
     const hosts = seen.hosts.map(hostViewOf)

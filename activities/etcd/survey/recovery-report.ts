@@ -71,7 +71,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const decided = sentences(findings[0]?.message, decision?.way === 'none' && findings[0]?.remedy.text)
   const { recommend, because } =
     wanted && (decision?.way ?? 'restore') === 'restore'
-      ? chooseHistory(survivor, wanted.backups.includes(snapshot.path) ? snapshot : none)
+      ? chooseHistory(usable, survivor, wanted.backups.includes(snapshot.path) ? snapshot : none)
       : decision?.way === 'restore'
         ? chooseSource(seen, usable, { survivor, snapshot, newestBackup })
         : {
@@ -155,11 +155,14 @@ const severalHistories = 'The cluster has had several histories, whose revisions
 
 /** Chooses between the best member and the best backup of the history that is to be recovered. */
 function chooseHistory(
+  usable: readonly HostView[],
   survivor: RecoveryWay,
   snapshot: RecoveryWay,
 ): Pick<RecoverySurvey, 'recommend' | 'because'> {
   // The revision of a running member is 0 until it can be read.
-  if (survivor.possible && (survivor.revision === 0 || survivor.revision >= snapshot.revision))
+  const isUnread =
+    survivor.revision === 0 && !usable.some(({ host, readable }) => host === survivor.host && readable)
+  if (survivor.possible && (isUnread || survivor.revision >= snapshot.revision))
     return {
       recommend: 'survivor',
       because: `The data on ${survivor.host} has writes that other members lack, and no backup is known to be newer.`,
