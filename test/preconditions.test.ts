@@ -20,7 +20,10 @@ const activities = resolve(__dirname, '../activities')
 const ofTheEngine =
   /^(engine\/action\/action\.ts|common\/look-up\.ts|host\/ssh\/|etcd\/client\/|common\/redact\/secret-value\.ts resolveSecret$)/
 
-const changing = [...moduleAt(join(activities, 'catalogue.ts')).imports.values()].flatMap((binding) => {
+const lists = ['catalogue.ts', 'etcd/actions.ts', 'kubernetes/plugin.ts']
+const listed = lists.flatMap((file) => [...moduleAt(join(activities, file)).imports.values()])
+
+const changing = listed.flatMap((binding) => {
   const action = jest.requireActual<Record<string, Action>>(binding.file)[binding.name]
   return action?.effect === undefined || action.effect === 'read'
     ? []

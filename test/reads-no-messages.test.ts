@@ -34,6 +34,7 @@ const readsOwn: Readonly<Record<string, string>> = {
   'activities/etcd/inspect/supposed-inspection.ts': 'released tests of runbooks give only the frozen texts',
   'activities/etcd/discover/remarks.ts': 'shortens a message beside its host, and decides nothing',
   'chatops/message/run-message.ts': 'translates a command line for the chat',
+  'dsl/program/named-command.ts': 'reads command lines, also from YAML messages, and only adds a caveat',
   'worker/alerts/silences.ts': 'Alertmanager keeps only the comment of a silence, so its form is frozen',
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../dsl/inventory/safety-rule.ts'
-import { inspectMembers } from './cluster-inspect.ts'
+import { standingOf } from './cluster-inspect.ts'
 import { kindFrom, whyUsedByOtherCluster } from './custom-kind.ts'
 import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
 import { noAfterSteps } from '../../dsl/etcd/layout.ts'
@@ -84,9 +84,8 @@ test.each<[SafetyRule, string, object]>([
   ['primary', 'yY', { healthy: true, margin: 1, leader: 'm2', byName: { m2: { host: 'h2' } } }],
   ['primary', 'yyy', { healthy: false, margin: -1 }],
   [{ atLeast: 2 }, 'yyyyn', { healthy: false, margin: 2 }],
-])('cluster.inspect under %j of %s', async (rule, letters, expected) => {
-  const context = { members: async () => written(letters), rule: () => rule }
-  expect(await inspectMembers('c', context as never)).toMatchObject(expected)
+])('cluster.inspect under %j of %s', (rule, letters, expected) => {
+  expect(standingOf(written(letters), rule)).toMatchObject(expected)
 })
 
 test('a spare of one cluster is left alone if it is a member of another of that kind', () => {

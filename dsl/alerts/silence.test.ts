@@ -9,7 +9,7 @@ const rules = alertRulesSchema.parse({ silences: { alertmanagers: ['http://am'],
 function isSilenced(addresses: readonly string[], labels: Record<string, string>): boolean {
   const of = (make: (address: string, at: number) => object) =>
     Object.fromEntries(addresses.map((address, at) => [`h${at + 1}`, make(address, at)]))
-  const etcd = of((address, at) => ({ address, clientPort: 2379 + at }))
+  const etcd = of((address, at) => ({ address, clientPort: 2379 + at, service: {} }))
   const cluster = { name: 'demo', members: { one: 'h1', two: 'h2' }, etcd } as unknown as Cluster
   const all: Record<string, string> = { cluster: 'demo', alertname: 'Down', ...labels }
   return silencesFor(rules, { hosts: of((address) => ({ address })) } as Inventory, cluster, 'h1').some(

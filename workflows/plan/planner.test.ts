@@ -102,7 +102,11 @@ describe('values that are known before the run', () => {
       uses('e', 'do.more'),
     ]
     const built = program('lost', [uses('s', 'recover.survey'), ...steps])
-    const survey = { ...built.actions['look'], effect: 'read' } as Program['actions'][string]
+    const survey = {
+      ...built.actions['look'],
+      effect: 'read',
+      recovery: 'survey',
+    } as Program['actions'][string]
     const { asked } = await play(
       { ...built, quorum: 'lost', actions: { ...built.actions, 'recover.survey': survey } },
       { looks: { 'recover.survey': { lost: true, unreachable: ['h2'] } } },
@@ -126,7 +130,11 @@ describe('values that are known before the run', () => {
         gate('g', 'look', 'gate.ok'),
         uses('e', 'do.more'),
       ])
-      const read = { ...built.actions['look'], effect: 'read' } as Program['actions'][string]
+      const read = {
+        ...built.actions['look'],
+        effect: 'read',
+        recovery: 'check',
+      } as Program['actions'][string]
       const { asked } = await play(
         { ...built, quorum: 'lost', actions: { ...built.actions, [check]: read } },
         { looks: { [check]: { lost } } },

@@ -82,7 +82,7 @@ describe('add', () => {
 test.each([
   ['v', '3.6.11', undefined],
   ['vv', '3.6.11', undefined],
-  ['vvd', '3.6.11', /only 2 of 3 .* a cluster of 4 needs a quorum of 3\. .*etcd-replace-member\)\.$/],
+  ['vvd', '3.6.11', /only 2 of 3 .* a cluster of 4 needs a quorum of 3\. .*etcd-inspect[^,]*$/],
   ['vvvd', '3.6.11', undefined],
   ['vvvd', '3.5.30', undefined],
   ['vvvd', '3.7.0', undefined],

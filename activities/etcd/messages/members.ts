@@ -196,6 +196,11 @@ export const ofMembership = {
     ({ host, clusterId }: OnHost & { clusterId: string }) =>
       `${host} is running a member of a different cluster (${clusterId}). Fix the inventory, or stop etcd there.`,
   ),
+  'member-cloned': message(
+    "A member was started with a copy of another member's data, and has overwritten that member's name in the member list.",
+    ({ member, host, original, originalHost }: OnHost & { original: string; originalHost: string }) =>
+      `${member} on ${host} was started with a copy of the data of ${original}, and has taken its entry in the member list. Stop etcd on ${host}. Then restart etcd on ${originalHost}, which corrects the entry but can interrupt quorum, and inspect again.`,
+  ),
   'member-on-other-host': message(
     'The peer URL of a member does not point to its host in the inventory.',
     ({ member, host, peerHost }: OnHost & { peerHost: string; peerUrls: readonly string[] }) =>

@@ -88,6 +88,12 @@ const findingsOf = (sample: Sample) =>
 test.each<[string, Sample, string, string]>([
   // History.
   [
+    'a copy has taken the entry of its original',
+    { member: { 'etcd-3': { id: '', healthy: false } }, host: { h2: { memberId: 'a3' } } },
+    'member-cloned',
+    'person etcd-restore-over',
+  ],
+  [
     'the original data has returned',
     withCopy({ kind: 'backup', superseded: true }),
     'writes-lost',

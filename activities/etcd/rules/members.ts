@@ -1,6 +1,6 @@
 import { hasAlarm, type MemberView } from '../inspect/inspection.ts'
 import { type RuleFinding, found } from '../messages/explain.ts'
-import { afterRepair, run } from '../messages/remedies.ts'
+import { afterRepair, run, ifRepairFails } from '../messages/remedies.ts'
 import type { Observation, ObservedHost, SurveyedMove } from '../observe/observation.ts'
 import { judgeUnresponsive, renewal, troubleOf } from './member-down.ts'
 import { judgePeering } from './peers.ts'
@@ -8,6 +8,7 @@ import { removal, replacements } from './replacement.ts'
 import { clusterOn, obstacleOf } from './standing.ts'
 import { copyText } from '../history/copy.ts'
 import { hasOwnWrites } from '../history/place.ts'
+import { restoreOver } from './history.ts'
 
 /**
  * Diagnoses the members of a cluster that has quorum. Findings are ordered so that no remedy is refused: members that
@@ -17,6 +18,8 @@ export function judgeMembers(seen: Observation): readonly RuleFinding[] {
   const { etcd, moves, hosts } = seen
   // Without the member list, a missing ID means nothing.
   if (etcd.members.every(({ id }) => id === '')) return []
+  const cloned = judgeClone(seen)
+  if (cloned) return [cloned]
   const settled = etcd.members.filter(({ name }) => !moves.some(({ member }) => member === name))
   const voters = settled.flatMap((view) => {
     const host = hosts.find((each) => each.host === view.host)
@@ -41,6 +44,35 @@ export function judgeMembers(seen: Observation): readonly RuleFinding[] {
     ...(noMargin ? [found('no-failure-tolerance', { quorum: etcd.quorum, voters: etcd.voters })] : []),
     ...answering.filter((one) => effortOf(one) !== 'replace'),
   ]
+}
+
+/**
+ * A member that starts with a copy of a peer's data publishes its own name under that peer's ID. The peer then seems to
+ * have been removed, so the other rules would mislead. Source: etcd 3.6, `publishV3` in server/etcdserver/server.go.
+ */
+function judgeClone(seen: Observation): RuleFinding | undefined {
+  const { etcd } = seen
+  const hosts = seen.hosts.filter(
+    (one) => one.member !== '' && one.memberId !== '' && one.clusterId === etcd.clusterId,
+  )
+  for (const original of hosts.filter(({ member }) => etcd.byName[member]?.id === '')) {
+    const copy = hosts.find(
+      ({ member, memberId }) => memberId === original.memberId && etcd.byName[member]?.id,
+    )
+    if (!copy) continue
+    const [best] = hosts.toSorted(
+      (a, b) =>
+        (b.status?.revision ?? 0) - (a.status?.revision ?? 0) || Number(a === copy) - Number(b === copy),
+    )
+    const evidence = {
+      member: copy.member,
+      host: copy.host,
+      original: original.member,
+      originalHost: original.host,
+    }
+    return found('member-cloned', evidence, ifRepairFails(restoreOver(seen, { host: best?.host ?? '' })))
+  }
+  return undefined
 }
 
 function effortOf({ remedies: [first] }: RuleFinding): 'restart' | 'replace' | 'person' {

@@ -234,7 +234,7 @@ test('without any data, the newest manifest shows the loss and why its backup is
 })
 
 test.each<[string, Host, RegExp]>([
-  ['serve', answering(), /Replace etcd-1 with etcd-replace-member\.$/],
+  ['serve', answering(), /quorate run etcd-replace-member -c demo -i member=etcd-1/],
   ['are stopped', data, /To keep the data on h2, h3, stop etcd on h1\./],
 ])('a member leads a cluster of its own, and the others %s', (_what, other, instead) => {
   const seen = judged([answering('7'), other, other], {}, { quorum: { lost: 'no', recoverable: false } })
