@@ -5,6 +5,7 @@ import { catalogue } from '../activities/catalogue.ts'
 import { plugins } from '../activities/plugins.ts'
 import { declared, systems } from '../dsl/systems.ts'
 import { rules, sourceFiles, targetsOf } from './support/import-rules.ts'
+import type { Action } from '../activities/engine/action/action.ts'
 
 const root = resolve(__dirname, '..')
 const names = declared.map(({ name }) => name).join('|')
@@ -62,12 +63,27 @@ test('what a system declares exists', () => {
     expect(new Map(Object.entries(plugins)).get(name)?.kind !== undefined).toBe(system !== undefined)
 })
 
-test('what an action declares is consistent', () => {
-  const wrong = [...catalogue.values()].filter(
-    ({ names: named = {}, input, needs, service, effect, unattended }) =>
-      Object.keys(named).some((field) => !Object.hasOwn(input['properties'] as object, field)) ||
-      (service !== undefined && !needs.includes('process')) ||
-      (unattended && (effect === 'read' || service === 'removes')),
+test('every action is in a list', () => {
+  const defined = sourceFiles(join(root, 'activities')).flatMap(
+    (file) => readFileSync(file, 'utf8').match(/(?<=Action\(\{\s+name: ')[^']+/g) ?? [],
   )
-  expect(wrong.map(({ name }) => name)).toEqual([])
+  expect(defined.toSorted()).toEqual([...catalogue.keys()].toSorted())
+})
+
+test.each<[string, (action: Action) => unknown]>([
+  [
+    'has a `member` input that `names` lacks',
+    (one) => 'member' in (one.input['properties'] as object) && !one.names?.['member'],
+  ],
+  [
+    'stops or starts a member without needing `process`',
+    (one) => one.service && !one.needs.includes('process'),
+  ],
+  [
+    'has a `subject` that is no input',
+    (one) => one.subject.some((field) => !(field in (one.input['properties'] as object))),
+  ],
+  ['removes a member unattended', (one) => one.unattended && one.service === 'removes'],
+])('no action %s', (_what, isWrong) => {
+  expect([...catalogue.values()].filter(isWrong).map(({ name }) => name)).toEqual([])
 })

@@ -99,6 +99,7 @@ const lingering = defineAction({
   title: 'linger',
   doc: 'For this test.',
   effect: 'change',
+  needs: [],
   subject: [],
   example: {},
   input: z.strictObject({}),

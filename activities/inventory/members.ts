@@ -53,6 +53,7 @@ export const inventoryRemove = defineAction({
   doc: 'Removes a member from a cluster in the inventory file. The host of the member either becomes a spare or is listed under leftOut. A host under leftOut must be fenced when it comes back. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the member is not in the inventory.',
   effect: 'change',
   needs: [],
+  names: { member: 'anyMember' },
   subject: ['member', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

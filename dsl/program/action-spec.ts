@@ -8,9 +8,9 @@ export const requiredKeys = ({ required }: JsonSchema): readonly string[] =>
 
 /**
  * What an input names. A `location` is a host, a bucket or the worker's machine. A `newMember` is one that the action
- * adds to the inventory.
+ * adds to the inventory, and `anyMember` need not be in it.
  */
-export type NameKind = 'host' | 'location' | 'cluster' | 'member' | 'newMember' | 'secret'
+export type NameKind = 'host' | 'location' | 'cluster' | 'member' | 'newMember' | 'anyMember' | 'secret'
 
 /** The members' API, a login on a host, or control of a member's process, configuration and data. */
 export type ActionNeed = 'api' | 'host' | 'process'
@@ -31,7 +31,7 @@ export interface ActionSpec extends PinnedAction {
   /** The access without which the action cannot work. */
   readonly needs: readonly ActionNeed[]
   /** The inputs that are checked at the start of a run. Built-in actions need not list `cluster`, `host` and `hosts`. */
-  readonly names?: Readonly<Record<string, NameKind>>
+  readonly names?: Readonly<Partial<Record<string, NameKind>>>
   /** Set if an alert may start this change without approval. It must preserve every member and every key. */
   readonly unattended?: true
   /**

@@ -73,7 +73,11 @@ async function expectProposal({ world, cluster, remedy }: Subject): Promise<void
     directory,
     environment: { ...world.environment, QUORATE_ALERTS: rules },
   })
-  await receiver.send(firing({ alertname: 'MemberStopped', cluster })).finally(() => receiver.stop())
+  try {
+    await receiver.send(firing({ alertname: 'MemberStopped', cluster }))
+  } finally {
+    await receiver.stop()
+  }
   const incident = await eventually(async () => {
     const runs = await listRuns(connection, { open: true })
     const { id, status } = await describeRun(

@@ -81,7 +81,7 @@ class NameCheck {
     const [cluster = ''] = knownTexts(step.with['cluster'], here).texts
     for (const [input, kind] of namedInputsOf(action))
       for (const name of knownTexts(step.with[input] ?? defaultOf(action, input), here).texts) {
-        if (kind === 'newMember' || (kind === 'location' && isNoHost(name))) continue
+        if (kind === 'newMember' || kind === 'anyMember' || (kind === 'location' && isNoHost(name))) continue
         const why = await this.#whyUnknown(kind, name, cluster, `${input} of ${action.name}`)
         if (why !== undefined) yield why
       }

@@ -20,8 +20,8 @@ const usual: NamedInputs = {
 
 /** Returns the inputs of an action whose values must be names that the worker knows. */
 export const namedInputsOf = cached(({ ofUser, names, input }: NamingAction): readonly [string, NameKind][] =>
-  Object.entries({ ...(!ofUser && usual), ...names }).filter(([field]) =>
-    Object.hasOwn(recordOf(input['properties']), field),
+  Object.entries({ ...(!ofUser && usual), ...names }).flatMap(([field, kind]) =>
+    kind && Object.hasOwn(recordOf(input['properties']), field) ? [[field, kind]] : [],
   ),
 )
 

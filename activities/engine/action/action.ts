@@ -261,7 +261,7 @@ export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> ext
   Action,
   Derived | 'ofUser'
 > {
-  readonly names?: Readonly<Partial<Record<keyof NoInfer<In>['shape'], NameKind>>> & Action['names']
+  readonly names?: Readonly<Partial<Record<keyof NoInfer<In>['shape'], NameKind>>>
   readonly input: In
   readonly output: Out
   /** Default 60 s. */

@@ -37,6 +37,7 @@ function made({ effect = 'change', run, probe, timeoutMs = 1000 }: Parts): Actio
     title: 'act',
     doc: 'Acts.',
     effect,
+    needs: [],
     subject: [],
     example: { n: 1 },
     timeoutMs,

@@ -30,6 +30,7 @@ const action = (name: string, preconditions: readonly Precondition<{ host: strin
     title: name,
     doc: '',
     effect: 'change',
+    needs: [],
     subject: [],
     input: z.strictObject({ host: z.string(), size: z.int().default(0) }),
     output: z.strictObject({}),

@@ -59,6 +59,7 @@ function perform(
     title: 'act',
     doc: 'Acts.',
     effect,
+    needs: [],
     subject: [],
     example: {},
     input: z.strictObject({}),

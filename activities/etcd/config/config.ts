@@ -31,7 +31,7 @@ export const configWrite = defineAction({
   doc: "Writes a member's configuration on a host, in the format specified in the inventory: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file. If the host has no file, starts from the file on the `from` host and copies that file's mode and owner. Sets the name, the URLs, the initial cluster, and the data and WAL directories as etcd sees them on that host. URLs keep their schemes and any additional ports. The peer URLs are taken from the member's entry in the initial cluster. Settings that must match on all members are copied from the `from` host. For a static pod on a host with no etcd certificates, generates the certificates with kubeadm on another member's host. Preserves certificates, the token, all other settings and comments. Saves a copy of the previous file for etcd.config.restore.",
   effect: 'change',
   needs: ['host', 'process'],
-  names: { from: 'host' },
+  names: { member: 'anyMember', from: 'host' },
   subject: ['host', 'member'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

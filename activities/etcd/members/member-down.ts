@@ -19,6 +19,7 @@ import { hasOwnWrites } from '../history/place.ts'
 import { servingHost } from '../history/served.ts'
 import { inspectCurrentMembers, inspectWithData } from '../inspect/as-it-is.ts'
 import { sentences } from '../../engine/action/finding.ts'
+import { attempt } from '../../common/failure.ts'
 
 export const memberDown = defineAction({
   name: 'etcd.member.down',
@@ -81,7 +82,12 @@ export const memberDown = defineAction({
       inspectMembers(context, name),
     ])
     const stray = answers && seen.strays.includes(member)
-    const history = await examineHistory(etcdHost({ cluster, host }, context), member, own, data)
+    const history = await examineHistory(
+      etcdHost({ cluster, host }, context),
+      member,
+      own.kind === 'answers',
+      data,
+    )
     return {
       host,
       ...judgeDown({ member, host, answers, stray, own, reachedFrom }),
@@ -100,22 +106,26 @@ export async function findOwnWrites(
   const view = memberMeant((await inspectCurrentMembers(context, cluster, ['NOSPACE'])).members, member, id)
   if (!view || view.healthy || view.host === '') return undefined
   const target = etcdHost({ cluster, host: view.host }, context)
-  const { own, data } = await lookOnHost(target)
-  const { text, isAccepted } = await examineHistory(target, view.name, own, data)
+  const read = await attempt(() => readDataDirectories(target.remote, target.layout))
+  const data = 'value' in read ? read.value.inPlace : undefined
+  const { text, isAccepted } = await examineHistory(target, view.name, 'value' in read, data)
   return text === '' || isAccepted ? undefined : { source: view.host, why: text }
 }
 
 /** Places the data of a member that is not healthy. `text` is "" unless it may have writes that the cluster lacks. */
-async function examineHistory(target: EtcdHost, member: string, own: StateOnHost, directory?: DataDirectory) {
+async function examineHistory(
+  target: EtcdHost,
+  member: string,
+  isReachable: boolean,
+  directory?: DataDirectory,
+) {
   const { name: host, cluster, context, layout } = target
   const none = { text: '', isAccepted: false }
-  if (own.kind === 'answers' && (directory?.empty ?? true)) return none
+  if (isReachable && (directory?.empty ?? true)) return none
   const { withData: seen } = await inspectWithData(context, cluster.name, ['NOSPACE'])
   const [serving, view] = [servingHost(target, seen), seen.byName[member]]
   if (!serving || !view || view.healthy) return none
-  const places = backupLocations(cluster, context).filter(
-    (one) => one.host !== host || own.kind === 'answers',
-  )
+  const places = backupLocations(cluster, context).filter((one) => one.host !== host || isReachable)
   const [found, data] = await Promise.all([
     findBackups(context, cluster.name, places),
     withLogEvidence(serving, {
@@ -200,7 +210,7 @@ function startable({ dataDir }: ServiceFacts): string {
 /** Tries three times, because a single packet may get lost. */
 async function answersItself(context: ActionContext, cluster: string, host: string): Promise<boolean> {
   const endpoint = context.cluster(cluster).endpoint(host)
-  for (let attempt = 0; attempt < 3; attempt++) {
+  for (let tries = 0; tries < 3; tries++) {
     const failure = await failureOf(endpoint.status({ signal: context.signal }))
     if (!failure || isRejection(failure)) return true
   }

@@ -44,6 +44,7 @@ export const memberPromote = defineAction({
   doc: 'Waits until a learner has started and caught up, then promotes it to a voting member. Reports progress while waiting. Immediately before the promotion, the learner must respond twice and be within the given lag, because etcd itself may promote a frozen learner. Fails if the learner does not start or makes no progress for too long. In that case the member remains a learner, which does not affect quorum. Does nothing if the member is already a voting member.',
   effect: 'change',
   needs: ['api', 'host', 'process'],
+  names: { member: 'anyMember' },
   subject: ['member', 'cluster'],
   input,
   output: z.strictObject({

@@ -23,6 +23,7 @@ export const memberRemove = defineAction({
   doc: 'Permanently removes a member from the cluster. Never start etcd with the data of the removed member again. If the member is the leader, leadership is transferred first. Refuses to run unless the remaining members maintain quorum. A healthy voting member is removed only if the cluster keeps the specified failure tolerance. etcd does not enforce this, and would even shrink a two-member cluster to one. Asks for approval if the member has writes that the cluster lacks. Does nothing if the member was already removed.',
   effect: 'disrupt',
   needs: ['api', 'host', 'process'],
+  names: { member: 'anyMember' },
   service: 'removes',
   subject: ['member', 'cluster'],
   input: z.strictObject({

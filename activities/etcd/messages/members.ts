@@ -198,8 +198,8 @@ export const ofMembership = {
   ),
   'member-cloned': message(
     "A member was started with a copy of another member's data, and has overwritten that member's name in the member list.",
-    ({ member, host, original, originalHost }: OnHost & { original: string; originalHost: string }) =>
-      `${member} on ${host} was started with a copy of the data of ${original}, and has taken its entry in the member list. Stop etcd on ${host}. Then restart etcd on ${originalHost}, which corrects the entry but can interrupt quorum, and inspect again.`,
+    ({ member, host, copy }: OnHost & { copy: string | undefined }) =>
+      `The entry of ${member} in the member list has another member's name, as happens when that member starts with a copy of its data.${copy ? ` ${copy} has such a copy, so stop etcd there.` : ''} Restart etcd on ${host} under the name ${member}, which corrects the entry but can interrupt quorum. Then inspect again.`,
   ),
   'member-on-other-host': message(
     'The peer URL of a member does not point to its host in the inventory.',

@@ -36,6 +36,7 @@ export const stageSnapshot = defineAction({
   doc: 'Restores a snapshot to a separate directory on the same disk as the data directory, so that etcd.restore only has to rename the staged directory. Use the same inputs as for etcd.restore. The old member can keep running, and its data is not changed. snapshot.discard removes staged data that etcd.restore has not used.',
   effect: 'change',
   needs: ['host', 'process'],
+  names: { member: 'anyMember' },
   subject: ['host', 'member'],
   input: snapshotForMember,
   output: z.strictObject({ path: z.string().describe('The directory of the restored data') }),

@@ -91,7 +91,7 @@ test.each<[string, Sample, string, string]>([
     'a copy has taken the entry of its original',
     { member: { 'etcd-3': { id: '', healthy: false } }, host: { h2: { memberId: 'a3' } } },
     'member-cloned',
-    'person etcd-restore-over',
+    'person etcd-restore-over host=h1',
   ],
   [
     'the original data has returned',

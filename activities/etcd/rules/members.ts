@@ -59,17 +59,14 @@ function judgeClone(seen: Observation): RuleFinding | undefined {
     const copy = hosts.find(
       ({ member, memberId }) => memberId === original.memberId && etcd.byName[member]?.id,
     )
-    if (!copy) continue
+    const sharesName =
+      etcd.members.filter(({ id, isLearner }) => id !== '' && !isLearner).length < etcd.voters
+    if (!copy && !sharesName) continue
     const [best] = hosts.toSorted(
       (a, b) =>
         (b.status?.revision ?? 0) - (a.status?.revision ?? 0) || Number(a === copy) - Number(b === copy),
     )
-    const evidence = {
-      member: copy.member,
-      host: copy.host,
-      original: original.member,
-      originalHost: original.host,
-    }
+    const evidence = { member: original.member, host: original.host, copy: copy?.host }
     return found('member-cloned', evidence, ifRepairFails(restoreOver(seen, { host: best?.host ?? '' })))
   }
   return undefined

@@ -63,6 +63,7 @@ export const serviceJoin = defineAction({
   doc: 'Starts etcd on a host that has no data, so that it joins its cluster as a new member. The member list must contain an unstarted member with this peer URL, and the data directory must be empty or missing. Otherwise, the action refuses. A member that has run before must not start without its data, because it would be missing writes that it acknowledged. Changes the owner of the data directory to the etcd user. If the member has already started to join, it is restarted with its data.',
   effect: 'change',
   needs: ['api', 'host', 'process'],
+  names: { member: 'anyMember' },
   service: 'starts',
   subject: ['member', 'host'],
   input: z.strictObject({

@@ -34,7 +34,11 @@ describeOnKubeadm('faults and manual repairs on a control plane', () => {
       'rm -rf /root/image; pkill -STOP -x etcd; cp -a --sparse=always /var/lib/etcd/member /root/image; pkill -CONT -x etcd',
     )
     const writer = startApiWriter(world.lab)
-    await moreWrites(writer, 300).finally(() => writer.stop())
+    try {
+      await moreWrites(writer, 300)
+    } finally {
+      await writer.stop()
+    }
     if (hosts === all) await run('etcd-backup')
     else await world.lab.stopEtcd('h1')
     await on(hosts, 'pkill -STOP -x etcd')

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
-import { until } from '../../support/until.ts'
+import { eventually, until } from '../../support/until.ts'
 import { inventoryText } from '../../support/world.ts'
 import { repeatedByKills } from './kills.ts'
 import { expectConformance } from '../../support/conformance.ts'
@@ -82,7 +82,7 @@ describeOnHosts('RabbitMQ, with the files in examples/', () => {
       stop: () => on('h2', 'systemctl stop rabbitmq-server.service'),
       hasData: async () => (await messages('h2')).startsWith('orders'),
     })
-    await until('all messages', async () => (await messages('h2')) === 'orders\t20')
+    await eventually(async () => expect(await messages('h2')).toBe('orders\t20'))
   })
 
   test('a node that a queue needs is not taken out of service', async () => {

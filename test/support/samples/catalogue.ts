@@ -20,6 +20,7 @@ function action(name: string, effect: Effect, input: z.ZodObject, output: z.ZodO
     title: name.replaceAll('.', ' '),
     doc: `${name} for tests.`,
     effect,
+    needs: [],
     subject: ['member', 'host', 'cluster'],
     input: schema(input, 'input'),
     output: schema(output, 'output'),
