@@ -20,6 +20,6 @@ test('a refusal points to the diagnosis only if its own command would be refused
   await untilLeaderless(world)
   expect(await suggested()).toEqual(['etcd-recover'])
   // A recovery now needs the confirmation that these hosts stay off.
-  for (const host of ['h2', 'h3']) await world.lab.kill(host)
+  for (const host of ['h2', 'h3']) await world.lab.stopHost(host)
   expect(await suggested()).toEqual(['etcd-recover', 'etcd-inspect'])
 })

@@ -103,7 +103,7 @@ afterAll(async () => {
 async function quorate(...words: readonly string[]) {
   const { code, out, err } = await quorateProcess([...words, '--json'], environment)
   expect({ code, out, err }).toEqual({ code: 0, out, err })
-  return JSON.parse(out)
+  return JSON.parse(words[0] === 'run' ? out.slice(out.trim().lastIndexOf('\n')) : out)
 }
 
 test('a worker without plugins plans, runs and reports a runbook', async () => {

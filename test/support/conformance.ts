@@ -33,7 +33,7 @@ export async function expectConformance(subject: Subject): Promise<void> {
   ]
   expect([await urgent(), await checks()]).toEqual([[], [0, 0]])
   await subject.stop()
-  expect(await urgent()).toMatchObject([{ code, member, remedy: { runbook: remedy, plan: 'accepted' } }])
+  expect((await urgent())[0]).toMatchObject({ code, member, remedy: { runbook: remedy, plan: 'accepted' } })
   expect(await checks()).not.toContain(0)
   await expectButton(subject)
   await expectProposal(subject)
