@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { ownKindSchema } from '../../dsl/compile/own-kind.ts'
+import { ownKindSchema, remedyWarnings } from '../../dsl/compile/own-kind.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import { diagnoseKind } from './kind-findings.ts'
 
@@ -65,3 +65,14 @@ test.each([{ cluster: 'other' }, { who: '${{ name }}' }, { who: 'a ${{ host }}' 
     expect(schema.safeParse({ stopped: { runbook: 'start', inputs } }).success).toBe(false)
   },
 )
+
+test.each([
+  ['runbook: start, inputs: { who: x }', 0],
+  ['advice: Wait.', 0],
+  ['runbook: strat', 1],
+  ['runbook: start, inputs: { woh: x }', 1],
+])('the remedy %s gets %i warnings', (remedy, count) => {
+  const text = `kind: 1\nname: a\ntitle: A\nmember: a.b\nspare: a.c\nfindings: { stopped: { ${remedy} } }\n`
+  const runbooks = new Map([['start', { inputs: { cluster: {}, who: {} } } as never]])
+  expect(remedyWarnings('a.yaml', text, runbooks)).toHaveLength(count)
+})

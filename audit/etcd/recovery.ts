@@ -202,7 +202,8 @@ export class RecoveryCollector {
 
 const replacedLoss = {
   lost: 0,
-  whyMore: 'Writes that only the replaced data had are in the backup that was taken before it stopped.',
+  whyMore:
+    'Writes that only the replaced data had remain in the data directories that were moved aside. Each cluster that was serving was also backed up.',
 }
 
 const writtenUntilStop = 'Clients may have written data between the last backup and the shutdown.'

@@ -1,7 +1,8 @@
+import { dirname } from 'node:path'
 import { readTextSync } from '../../activities/common/text-file.ts'
 import { readAlertRules } from '../../dsl/alerts/rules.ts'
 import { readCustomAction } from '../../dsl/compile/own-action.ts'
-import { readCustomKind } from '../../dsl/compile/own-kind.ts'
+import { readCustomKind, remedyWarnings } from '../../dsl/compile/own-kind.ts'
 import { readPolicy } from '../../dsl/policy/policy.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Checked, Problem } from '../../dsl/yaml/problem.ts'
@@ -9,9 +10,10 @@ import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import { loadActionSpecs } from '../action-specs.ts'
 import { type FileKind, kindOf } from './file-kind.ts'
 import { isInInventory, lintInventories } from './lint-inventories.ts'
-import { type CompileFiles, filesCompiler } from './runbook-files.ts'
+import { type CompileFiles, filesCompiler, loadLocalRunbooks, programsOf } from './runbook-files.ts'
 import { loadTests } from './test-files.ts'
 import { readChannelFile } from '../../worker/notifications/channels.ts'
+import { hasTopKey } from '../../dsl/yaml/top-keys.ts'
 
 export interface Linted {
   readonly problems: readonly Problem[]
@@ -65,6 +67,7 @@ export async function lintFiles(
     ...settings,
     ...lintInventories(inventories, environment),
     ...runbooks,
+    ...(await lintRemedies(files, environment)),
     ...(await lintTests(pathsOf('test'), compile, catalogue)),
   ]
 }
@@ -78,6 +81,25 @@ async function lintRunbooks(paths: readonly string[], compile: CompileFiles): Pr
   if (paths.length === 0) return []
   const { files, texts } = await compile(paths)
   return files.map(({ compiled }) => linted(compiled, texts))
+}
+
+async function lintRemedies(
+  files: readonly Record<'path' | 'text' | 'kind', string>[],
+  environment: NodeJS.ProcessEnv,
+): Promise<readonly Linted[]> {
+  const kinds = files.filter(({ kind, text }) => kind === 'kind' && hasTopKey(text, 'findings'))
+  if (kinds.length === 0) return []
+  const runbooks = programsOf(
+    await loadLocalRunbooks(
+      environment,
+      files.map(({ path }) => dirname(path)),
+    ),
+  )
+  return kinds.map(({ path, text }) => ({
+    problems: [],
+    warnings: remedyWarnings(path, text, runbooks),
+    texts: new Map([[path, text]]),
+  }))
 }
 
 async function lintTests(

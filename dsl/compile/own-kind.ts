@@ -6,6 +6,7 @@ import { readShaped } from '../yaml/check-shape.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import { problemAt } from '../yaml/source.ts'
 import { nodeAt } from '../yaml/yaml-node.ts'
+import type { Program } from '../program/program.ts'
 
 /** A cluster kind that is defined in YAML. Its definition file names the actions that report member health. */
 export type CustomKind = Readonly<{ file: string } & Omit<z.output<typeof ownKindSchema>, 'kind'>>
@@ -107,6 +108,31 @@ export function readCustomKind(file: string, text: string, catalogue: Catalogue)
   })
   const { kind: _version, ...kind } = shaped.value
   return problems.length > 0 ? { ok: false, problems } : { ok: true, value: { file, ...kind } }
+}
+
+/** Finds the remedies in a kind's file that none of these runbooks would accept. */
+export function remedyWarnings(
+  file: string,
+  text: string,
+  runbooks: ReadonlyMap<string, Pick<Program, 'inputs'>>,
+): readonly Problem[] {
+  const shaped = readShaped(file, text, ownKindSchema, 'a kind')
+  if (!shaped.ok) return []
+  return Object.entries(shaped.value.findings ?? {}).flatMap(([code, { runbook, inputs }]) => {
+    if (runbook === undefined) return []
+    const { range } = nodeAt(shaped.root, ['findings', code, 'runbook'])
+    const warning = (message: string, hint?: string) =>
+      problemAt(shaped.source, range, { code: 'WRONG_VALUE', message, hint })
+    const known = runbooks.get(runbook)?.inputs
+    if (!known)
+      return warning(
+        `No valid runbook "${runbook}" was found here or in QUORATE_RUNBOOKS.`,
+        suggest(runbook, runbooks.keys()),
+      )
+    return ['cluster', ...Object.keys(inputs)]
+      .filter((name) => !Object.hasOwn(known, name))
+      .map((name) => warning(`${runbook} has no input "${name}".`, suggest(name, Object.keys(known))))
+  })
 }
 
 export const requiredInputs = ({ input }: ActionSpec): readonly string[] => requiredKeys(input)

@@ -22,6 +22,9 @@ export interface MemberStatus {
   readonly outdated?: true
 }
 
+/** The lag of an unreachable member. It exceeds any limit, so no gate accepts it. */
+export const unknownLag = 2_147_483_647
+
 /** The members of a cluster at one moment. */
 export interface ClusterStatus {
   /** Milliseconds since the Unix epoch. */

@@ -20,7 +20,8 @@ checks:
       - that: >-
           !inputs.resumed ? steps.before.problems.size() == 0 :
           steps.before.healthy && steps.before.alarms.size() == 0 && steps.before.learners == 0
-        else: "Fix the problems of ${{ inputs.cluster }} first: ${{ steps.before.problems.join(' ') }}"
+        else: >-
+          Fix the problems of ${{ inputs.cluster }} first: ${{ steps.before.problems.join(' ') }} etcd-inspect shows how.
       - that: >-
           steps.before.healthy &&
           (steps.before.agree || !inputs.oneVersion && steps.before.skew > 0 && !steps.before.comparable)

@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync, cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { checkInventory } from '../../activities/etcd/survey/check-inventory.ts'
@@ -137,4 +137,23 @@ campaignTest('inventory check and the inspection report the same faults', async 
   expect(await both()).toEqual([['inventory-spare-in-use'], ['inventory-spare-in-use']])
   await startEmpty(['h2', 'h3'])
   for (const found of await both()) expect(found).toContain('writes-lost')
+})
+
+campaignTest('directories that someone moved aside are named with their keys', async () => {
+  await at.lab.run('h1', 'etcd-stop')
+  await write('h2', 'old/4')
+  await wipe([])
+  const [second = '', third = ''] = ['h2', 'h3'].map((host) => at.lab.host(host).layout.dataDir)
+  cpSync(second, `${second}.bak`, { recursive: true })
+  cpSync(`${third}/member`, `${third}/member.old`, { recursive: true })
+  await startEmpty(['h2', 'h3'])
+  const { history, next } = await at.act('etcd.survey')
+  const aside = [`${second}.bak`, `${third}/member.old`]
+  expect(history.copies.slice(1)).toMatchObject(
+    aside.map((path) => ({ kind: 'directory', path, keys: expect.arrayContaining(['"old/4"']) })),
+  )
+  expect(next.kind).toBe('person')
+  expect((await at.act('recover.survey'))['conflicts'].slice(-2)).toMatchObject(
+    aside.map((path) => ({ path })),
+  )
 })

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { jest } from '@jest/globals'
-// Adds etcd's clients to the types of all tests.
+// oxlint-disable-next-line import/no-unassigned-import -- adds etcd's clients to the types of all tests
 import '../../activities/etcd/client/environment.ts'
 import { catalogue } from '../../activities/catalogue.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'

@@ -6,7 +6,7 @@ import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/po
 import type { Reach } from '../../workflows/contract/plan.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
 import { type Line, linesOf, type Tone, toned } from './lines.ts'
-import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
+import { type MemberStatus, unknownLag } from '../../dsl/inventory/member-status.ts'
 
 /** The labels, icons and messages that describe a run, shared by all media. */
 
@@ -157,6 +157,7 @@ function stateOf(member: MemberStatus, now: number): string {
     return `${member.serves === 'no' ? 'unreachable' : 'unknown'}${lasted}${afterColon(why)}`
   }
   const role = isLeader ? 'leader' : isLearner ? 'learner' : ''
-  const behind = lag >= NOTEWORTHY_LAG || (isLearner && lag > 0) ? `${lag} behind` : ''
+  const behind =
+    lag !== unknownLag && (lag >= NOTEWORTHY_LAG || (isLearner && lag > 0)) ? `${lag} behind` : ''
   return [version, role, behind, healthy ? '' : why].filter((part) => part !== '').join(', ')
 }

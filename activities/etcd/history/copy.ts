@@ -8,8 +8,10 @@ const text = z.string()
 /** A copy of a cluster's data, with its place in the history. */
 export const placedCopy = z.strictObject({
   kind: z
-    .enum(['observation', 'backup', 'member'])
-    .describe('An observation is a state that an earlier inspection recorded. It cannot be restored'),
+    .enum(['observation', 'backup', 'member', 'directory'])
+    .describe(
+      'An observation is a state that an earlier inspection recorded. It cannot be restored. A directory was moved aside by hand',
+    ),
   host: text.describe('The host or bucket; "" for an observation'),
   path: text.describe('The data directory or the snapshot; "" for an observation'),
   clusterId: text.describe('Its cluster ID'),
@@ -56,6 +58,9 @@ export const noHistory: ClusterHistory = { served: copyOf({ clusterId: '' }, {})
 export const lostCopies = ({ copies }: ClusterHistory = noHistory): readonly PlacedCopy[] =>
   copies.filter(({ lost }) => lost)
 
+export const movedAside = ({ copies }: ClusterHistory = noHistory): readonly PlacedCopy[] =>
+  copies.filter(({ kind }) => kind === 'directory')
+
 /** Identifies a member's data in the `givenUp` field of a timeline. */
 export const memberKey = ({ host, memberId }: Pick<PlacedCopy, 'host' | 'memberId'>) => `${host}/${memberId}`
 
@@ -63,6 +68,7 @@ export const memberKey = ({ host, memberId }: Pick<PlacedCopy, 'host' | 'memberI
 export function copyText({ kind, host, path, revision, at, writes, keys }: PlacedCopy): string {
   const name = {
     member: `the data on ${host}`,
+    directory: `the directory ${host}:${path}`,
     backup: `the backup ${host}:${path}`,
     observation: 'the state that an earlier inspection saw',
   }[kind]

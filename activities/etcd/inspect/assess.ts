@@ -9,9 +9,10 @@ import { explain, type RuleFinding, messageOf } from '../messages/explain.ts'
 import { run } from '../messages/remedies.ts'
 import { clusterFindings, dataFindings, type Judged, memberFinding, urlFindings } from './answer-rules.ts'
 import { commonView } from './common-view.ts'
-import { type Inspection, type MemberView, unknownLag } from './inspection.ts'
+import type { Inspection, MemberView } from './inspection.ts'
 import { wrongMembers } from './judge-data.ts'
 import { quorumLivesAmong, quorumOf, servesAt } from './serving.ts'
+import { unknownLag } from '../../../dsl/inventory/member-status.ts'
 
 export { quorumOf }
 

@@ -134,8 +134,5 @@ export const inspection = z.strictObject({
 export type MemberView = z.output<typeof memberView>
 export type Inspection = z.output<typeof inspection>
 
-/** The lag of an unreachable member. It exceeds any limit, so no gate accepts it. */
-export const unknownLag = 2_147_483_647
-
 export const hasAlarm = ({ raised }: Pick<Inspection, 'raised'>, kind: 'NOSPACE' | 'CORRUPT'): boolean =>
   raised.some((alarm) => alarm.kind === kind)

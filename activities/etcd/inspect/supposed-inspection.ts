@@ -1,8 +1,9 @@
 import type { Json } from '../../../dsl/program/program.ts'
 import { summaryOf } from './assess.ts'
 import { wrongMembers } from './judge-data.ts'
-import { type Inspection, inspection, type MemberView, memberView, unknownLag } from './inspection.ts'
+import { type Inspection, inspection, type MemberView, memberView } from './inspection.ts'
 import { manualRemedy } from '../../engine/action/finding.ts'
+import { unknownLag } from '../../../dsl/inventory/member-status.ts'
 
 const memberPart = memberView.partial()
 const inspectionPart = inspection.omit({ byName: true, members: true }).partial()

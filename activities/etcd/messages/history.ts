@@ -10,6 +10,8 @@ type LostWrites = {
   readonly unmounted: readonly string[]
   /** The unreachable hosts, whose data is unknown. */
   readonly unseen: readonly string[]
+  /** The directories that someone moved aside. */
+  readonly aside: readonly string[]
   readonly restorable: boolean
   readonly overtaken: boolean
 }
@@ -17,15 +19,18 @@ type LostWrites = {
 export const ofHistory = {
   'writes-lost': message(
     'The cluster serves an older or different history than it is known to have had, and no recorded restore explains that.',
-    ({ cluster, served, newer, unmounted, unseen, restorable, overtaken }: LostWrites) =>
+    ({ cluster, served, newer, unmounted, unseen, aside, restorable, overtaken }: LostWrites) =>
       sentences(
         `${cluster} has lost committed writes, for example because members started empty or from old data. It serves ${served}, which does not continue ${newer.join(' or ')}.`,
         unmounted.length > 0
           ? `The data disk is not mounted on ${list(unmounted)}, and may have all of those writes. Mount it once etcd is stopped.`
           : !restorable &&
+              aside.length === 0 &&
               'No copy of those writes was found. If you have one, pass it to etcd-restore-over.',
         unseen.length > 0 &&
           `The data on ${list(unseen)} cannot be reached, and may be the newest. Stop the cluster before that host boots, so that it cannot be overwritten. Then inspect again, also if the host is gone for good.`,
+        aside.length > 0 &&
+          `Someone moved data aside that may be the newest: ${aside.join(' and ')}. To use it, run etcd-force-stop, move it back and inspect again.`,
         restorable &&
           'To keep the served data instead, as after a deliberate reset or clone, run etcd-accept-loss once.',
         overtaken &&

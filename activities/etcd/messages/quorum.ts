@@ -26,8 +26,8 @@ const lost = <More extends Evidence>(means: string, say: (facts: Lost & More) =>
 export const ofQuorum = {
   'cluster-split': message(
     'The members have formed separate clusters. Only an operator can decide which cluster has the data to keep.',
-    ({ cluster, clusters }: { cluster: string; clusters: Hosts }) =>
-      `The members of ${cluster} have split into separate clusters, for example because each was restored or started separately: ${list(clusters)}. Writes to one are not in the others and cannot be merged. Decide whose data to keep. The command names the host with the highest revision.`,
+    ({ cluster, clusters, others }: { cluster: string; clusters: Hosts; others: Hosts }) =>
+      `The members of ${cluster} have split into separate clusters, for example because each was restored or started separately: ${list(clusters)}. Writes to one are not in the others and cannot be merged.${others.length > 0 ? ` There are also writes in ${others.join(' and in ')}, which is not being served and may be the original.` : ''} Decide whose data to keep. The command names the serving host with the highest revision.`,
   ),
   'quorum-unknown': lost<{ detail: string }>(
     'Members may still be serving other clients.',

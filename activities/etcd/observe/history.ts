@@ -2,7 +2,7 @@ import { messageOf } from '../../../dsl/util/text.ts'
 import { attempt } from '../../common/failure.ts'
 import type { Backups } from '../backup/store.ts'
 import { compareLogs, latestKeys, removesMember, committedTo } from '../history/compare-logs.ts'
-import { type ClusterHistory, copyOf, noHistory, type PlacedCopy } from '../history/copy.ts'
+import { type ClusterHistory, copyOf, noHistory, type PlacedCopy, lostCopies } from '../history/copy.ts'
 import { expectedBackups, lineageIn } from '../history/expected.ts'
 import { lostObservation, readLastObservation } from '../history/last-observation.ts'
 import { findLostBackups, lostAmong } from '../history/lost-backups.ts'
@@ -11,6 +11,7 @@ import { servingHost } from '../history/served.ts'
 import { type ClusterScope, type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { readWalSegment, type WalSegment } from '../host/wal-end.ts'
 import type { Observation, ObservedHost } from './observation.ts'
+import { findMovedAside } from '../history/moved-aside.ts'
 
 /** The most lost backups that are reported. */
 const mostBackups = 10
@@ -36,7 +37,29 @@ export async function withHistory(
   })
   if ('why' in read) unknown.push(`Could not check whether the cluster has lost writes: ${read.why}`)
   const hosts = seen.quorum.lost === 'no' ? seen.hosts : withRemovals(seen.hosts)
-  return { ...seen, hosts, unknown, history: 'value' in read ? read.value : noHistory }
+  const history = 'value' in read ? await withMovedAside(scope, hosts, read.value, unknown) : noHistory
+  return { ...seen, hosts, unknown, history }
+}
+
+/** After a loss, adds the directories that someone moved aside. `unknown` receives the checks that failed. */
+async function withMovedAside(
+  scope: ClusterScope,
+  hosts: readonly ObservedHost[],
+  history: ClusterHistory,
+  unknown: string[],
+): Promise<ClusterHistory> {
+  const serving = hosts.find(({ host }) => host === history.served.host)
+  if (!serving || lostCopies(history).length === 0) return history
+  const [log, copies] = [await readLog(scope, serving), [...history.copies]]
+  for (const { host } of hosts.filter(({ reachable }) => reachable)) {
+    const found = await attempt(() =>
+      findMovedAside(etcdHost({ cluster: scope.cluster, host }, scope.context), history, log),
+    )
+    if ('why' in found)
+      unknown.push(`Could not check for directories that were moved aside on ${host}: ${found.why}`)
+    else copies.push(...found.value)
+  }
+  return { ...history, copies }
 }
 
 /**
@@ -119,7 +142,9 @@ async function withoutQuorum(
     peers.length >= seen.etcd.quorum &&
     best.lastStart.cause === 'stopped' &&
     peers.every(({ walEnd }) => walEnd && walEnd.index <= (best.walEnd?.commit ?? 0))
+  // A reinstalled host has lost its timelines along with its configuration.
   const ranHere = (clusterId: string) =>
+    all.every(({ unconfigured }) => unconfigured) ||
     found.timelines.some(
       ({ host, timeline }) => timeline.clusterId === clusterId && all.some((one) => one.host === host),
     )

@@ -47,7 +47,7 @@ function ofOtherHistories({ choice: { survey, way, host, path } }: RecoveryQuest
   const isUsed = (one: (typeof survey.conflicts)[number]) =>
     way === 'snapshot' ? one.path === path : way === 'survivor' && one.path === '' && one.host === host
   const others = survey.conflicts.filter((one) => !isUsed(one))
-  const places = others.map((one) => (one.path === '' ? one.host : 'a backup'))
+  const places = others.map((one) => (/\.db(\.\w+)*$/.test(one.path) ? 'a backup' : one.host))
   const used = survey.conflicts.find(isUsed)
   return [
     ...consequence(
@@ -60,7 +60,7 @@ function ofOtherHistories({ choice: { survey, way, host, path } }: RecoveryQuest
       'other-history',
       others.length > 0 &&
         `any writes that exist only in ${others.map(({ text }) => text).join(', or in ')}.`,
-      `any writes that exist only on ${listed(places, 3)}.`,
+      `any writes that exist only on ${listed([...new Set(places)], 3)}.`,
     ),
   ]
 }

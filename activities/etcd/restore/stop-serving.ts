@@ -64,7 +64,10 @@ export const serviceStopServing = defineAction({
       const { backups } = await findBackups(context, cluster, hosts.map(placeOn))
       return backups.filter(({ manifest, present }) => present && manifest.run === context.run.id)
     }
-    const [saved, serving] = await Promise.all([readSaved(), waitForAll(hosts.map(readServing))])
+    const [saved, serving] = await Promise.all([
+      readSaved(),
+      waitForAll(hosts.map((host) => readServing(host))),
+    ])
     const sources = sourcesAmong(serving.flat()).filter(
       ({ host }) => !saved.some((one) => one.host === host.name),
     )
@@ -82,7 +85,7 @@ interface Serving {
 }
 
 /** Returns the host's etcd if it is serving. Throws if it may be serving but cannot be backed up. */
-async function readServing(host: EtcdHost): Promise<readonly Serving[]> {
+async function readServing(host: EtcdHost, retries = 2): Promise<readonly Serving[]> {
   const { name, context } = host
   const status = await endpointOn(host).status({ signal: context.signal }).catch(asEtcdError)
   if (!(status instanceof EtcdError)) {
@@ -93,6 +96,8 @@ async function readServing(host: EtcdHost): Promise<readonly Serving[]> {
   if (status.code === 'noLeader') return []
   if (!isRejection(status) && (await examineSilent(host, { member: 'etcd', host: name })).state !== 'alive')
     return []
+  // A member that is being restarted accepts connections for a moment.
+  if (retries > 0) return readServing(host, retries - 1)
   throw new ActionError(`etcd on ${name} cannot be backed up, so nothing was stopped: ${status.message}`)
 }
 

@@ -1,4 +1,4 @@
-import { copyText, lostCopies, type PlacedCopy } from '../history/copy.ts'
+import { copyText, lostCopies, type PlacedCopy, movedAside } from '../history/copy.ts'
 import { found, type RuleFinding } from '../messages/explain.ts'
 import { afterRepair, run, type RunProposal } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
@@ -29,9 +29,24 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   const restorable = copies.length > 0
   const overtaken = restorable && unmounted.length === 0 && copies.every((one) => one.overtaken)
   const served = copyText({ ...history.served, at: '' })
-  const evidence = { cluster, served, newer: newerTexts(lost), unmounted, unseen, restorable, overtaken }
+  const aside = movedAside(history).map(copyText)
+  const evidence = {
+    aside,
+    cluster,
+    served,
+    newer: newerTexts(lost),
+    unmounted,
+    unseen,
+    restorable,
+    overtaken,
+  }
   if (unmounted.length + unseen.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
+  if (!restorable && aside.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
   if (copies.every(({ superseded }) => superseded))
     return found('writes-lost', evidence, { ...run('etcd-accept-loss'), discards: 'writes' })
-  return found('writes-lost', evidence, overtaken ? afterRepair(restoreOver(seen)) : restoreOver(seen))
+  return found(
+    'writes-lost',
+    evidence,
+    overtaken || aside.length > 0 ? afterRepair(restoreOver(seen)) : restoreOver(seen),
+  )
 }

@@ -186,7 +186,7 @@ function ofConfig(
   { config, configPath, wanted }: HostSetup,
 ): readonly Found[] {
   if (config === undefined)
-    return [[`etcd's configuration in ${configPath}`, 'no such file', 'Fix "config.path".']]
+    return [[`etcd's configuration in ${configPath}`, 'no such file', 'Restore it, or fix "config.path".']]
   const ofSettings = Object.entries({ name: member, ...wanted }).map(([flag, value]): Found => {
     const seen = config.get(flag)
     const urls = flag.endsWith('-urls') ? comparable(seen ?? '').split(',') : []

@@ -9,6 +9,7 @@ import { confirming } from './replacement.ts'
 import { clusterOn, type HostStanding, isUnmounted, standingOf } from './standing.ts'
 import { copyText, lostCopies } from '../history/copy.ts'
 import { newerTexts, restoreOver } from './history.ts'
+import { hasOwnWrites } from '../history/place.ts'
 
 export interface RecoveryDecision {
   readonly finding: RuleFinding
@@ -81,7 +82,16 @@ export function judgeSplit(seen: Observation): RuleFinding {
       return `${host} (cluster ${id || 'unknown'}, revision ${revision})`
     })
   const host = history?.served.host
-  return found('cluster-split', { cluster, clusters }, afterRepair(restoreOver(seen, host ? { host } : {})))
+  const others = (history?.copies ?? [])
+    .filter(
+      (copy) => hasOwnWrites(copy) && etcd.members.some((one) => one.host === copy.host && !one.reachable),
+    )
+    .map(copyText)
+  return found(
+    'cluster-split',
+    { cluster, clusters, others },
+    afterRepair(restoreOver(seen, host ? { host } : {})),
+  )
 }
 
 /** Finds a common cause that disconnects so many members that the remaining members cannot form a quorum. */

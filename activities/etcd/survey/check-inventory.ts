@@ -62,7 +62,13 @@ export async function checkInventory(environment: Environment, name: string): Pr
   return [
     ...judgeInventory(seen).map((one) => differenceOf(name, one)),
     ...seen.etcd.findings.map((one) => restated(one, 'a healthy member')),
-    ...urgent.map((one) => restated(one, 'a healthy cluster', 'Run etcd-inspect for the next step.')),
+    ...urgent.map((one) =>
+      restated(
+        one,
+        'a healthy cluster',
+        `For the command that fixes this: quorate run etcd-inspect -c ${name}`,
+      ),
+    ),
   ]
 }
 

@@ -1,4 +1,4 @@
-import { copyText, lostCopies, noHistory } from '../history/copy.ts'
+import { copyText, lostCopies, noHistory, movedAside } from '../history/copy.ts'
 import { hasOwnWrites } from '../history/place.ts'
 import type { Observation } from '../observe/observation.ts'
 import type { RecoverySurvey } from '../restore/survey-view.ts'
@@ -33,9 +33,9 @@ export function conflictsOf(seen: Observation): RecoverySurvey['conflicts'] {
     : seen.etcd.members.filter(({ healthy, host }) => healthy && host !== served.host)
   const also =
     followers.length === 0 ? '' : ` and its copy on ${followers.map(({ host }) => host).join(', ')}`
-  return [...own, ...members, ...(backup ? [backup] : [])].map((copy) => ({
+  return [...own, ...members, ...movedAside(seen.history), ...(backup ? [backup] : [])].map((copy) => ({
     host: copy.host,
-    path: copy.kind === 'backup' ? copy.path : '',
+    path: copy.kind === 'backup' || copy.kind === 'directory' ? copy.path : '',
     text: copyText(copy) + (copy === own[0] ? also : ''),
   }))
 }

@@ -1,10 +1,11 @@
 import { bytesText, percent } from '../../../dsl/util/duration.ts'
 import { listedMembers } from '../inspect/assess.ts'
-import { type MemberView, unknownLag } from '../inspect/inspection.ts'
+import type { MemberView } from '../inspect/inspection.ts'
 import { reclaimableBytes } from '../inspect/fragmentation.ts'
 import type { ObservedHost, Observation } from '../observe/observation.ts'
 import { countOf, alignedLines } from '../../../dsl/util/text.ts'
 import { lostCopies } from '../history/copy.ts'
+import { unknownLag } from '../../../dsl/inventory/member-status.ts'
 
 /** Returns the hosts whose members serve existing connections but do not accept new ones. */
 const closedHosts = (running: Observation['running']): readonly string[] =>

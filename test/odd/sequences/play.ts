@@ -110,7 +110,9 @@ async function findHolders(site: Site) {
 async function followAdvice(site: Site, story: string[]): Promise<Outcome['approved']> {
   const { operator, witness, lab } = site
   const [followed, approved]: [Followed[], Outcome['approved'][number][]] = [[], []]
+  const entries = async () => (await witness.look()).listed.map(({ id, name }) => `${id} ${name}`).toSorted()
   for (;;) {
+    const before = await entries()
     const inspected = await operator.run('etcd-inspect', { cluster: lab.cluster })
     if (inspected.end !== 'done') throw new Error(`etcd-inspect failed: ${inspected.message}`)
     const { next, findings } = inspected.outputs as unknown as Diagnosis & { findings: { code: string }[] }
@@ -128,10 +130,18 @@ async function followAdvice(site: Site, story: string[]): Promise<Outcome['appro
       next.command,
     )
     const outcome = await operator.type(soaks ? `${next.command} -i stable=1s` : next.command)
+    // A crashing copy of a peer can come up and rename that peer's entry, which outdates the advice.
+    if (outcome.end === 'failed' && isRenamed(before, await entries())) continue
     if (outcome.end !== 'done')
       throw new Error(`${next.command} does not work: ${outcome.message} The advice: ${next.text}`)
     if (next.command.includes('etcd-restore-over') && outcome.approved.length !== 1)
       throw new Error(`It asked ${outcome.approved.length} times: ${outcome.approved.at(-1)?.message}`)
     approved.push(...outcome.approved)
   }
+}
+
+/** True if the same member IDs have other names. No run does that. */
+function isRenamed(before: readonly string[], after: readonly string[]): boolean {
+  const ids = (entries: readonly string[]) => entries.map((entry) => entry.split(' ')[0]).join()
+  return ids(before) === ids(after) && before.join() !== after.join()
 }

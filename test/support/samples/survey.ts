@@ -1,13 +1,14 @@
 import { unasked } from '../../../activities/etcd/guard/quorum-lost.ts'
 import { judgeLog } from '../../../activities/etcd/managers/exit-cause.ts'
 import { quorumOf, summaryOf } from '../../../activities/etcd/inspect/assess.ts'
-import { type Inspection, type MemberView, unknownLag } from '../../../activities/etcd/inspect/inspection.ts'
+import type { Inspection, MemberView } from '../../../activities/etcd/inspect/inspection.ts'
 import {
   type NetworkPath,
   type Observation,
   type ObservedHost,
   unknownHost,
 } from '../../../activities/etcd/observe/observation.ts'
+import { unknownLag } from '../../../dsl/inventory/member-status.ts'
 
 /**
  * Describes a survey for tests: the members etcd-1, etcd-2 … on h1, h2 …, then spares. The first member is the leader. All
