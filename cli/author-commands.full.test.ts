@@ -29,7 +29,7 @@ test('the examples are valid, and their tests pass', async () => {
   const example = join(root, 'examples', 'rabbitmq')
   const [actions, runbooks] = [join(example, 'actions'), join(example, 'runbooks')]
   const own = { QUORATE_ACTIONS: actions }
-  expect((await inProcess(['lint', example, actions, runbooks], own)).out).toBe('All 9 files are valid.')
+  expect((await inProcess(['lint', example, actions, runbooks], own)).out).toBe('All 11 files are valid.')
   const { code, out: said } = await inProcess(['test', runbooks], own)
   expect(said).toMatch(/\d passed, 0 failed$/)
   expect(code).toBe(0)

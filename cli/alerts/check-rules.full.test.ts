@@ -23,6 +23,7 @@ const problemsOf = (rule: object) =>
 test('of the library, only these may start without a person', () => {
   const names = [...programs.keys()].filter((name) => name.includes('-') && !name.includes('.'))
   expect(names.filter((name) => problemsOf({ unattended: [name] }).length === 0).toSorted()).toEqual([
+    'cluster-diagnose',
     'etcd-backup',
     'etcd-backup-drill',
     'etcd-inspect',

@@ -43,7 +43,7 @@ function quorate(key: string, cluster = 'prod', dataDir = '/var/lib/etcd', known
   const memo: LockMemo = { run: `run-${key}`, key, runbook: 'restart', by: key, sinceMs: 1000 }
   const locks = new Map([[cluster, memo]])
   const members = Object.fromEntries(names.map((name) => [name, name]))
-  const etcd = Object.fromEntries(names.map((name) => [name, { dataDir }]))
+  const etcd = Object.fromEntries(names.map((name) => [name, { dataDir, service: {} }]))
   const environment = {
     inventory: async () => ({ clusters: { [cluster]: { name: cluster, members, spares: [], etcd } } }),
     hosts: () => ({ host }),

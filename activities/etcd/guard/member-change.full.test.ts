@@ -16,6 +16,7 @@ import { createEtcdPool } from '../client/pool.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 import { campaignTest, sampled } from '../../../test/support/breadth.ts'
 import { etcdKind } from '../kind.ts'
+import { ActionError } from '../../common/failure.ts'
 
 /** Tests membership changes on real members. */
 
@@ -50,7 +51,12 @@ async function act(
     inventory: async () => inventory,
     record: unrecorded,
     hosts: () => ({
-      host: (name) => ({ name, run: () => Promise.reject(new Error(`${name} has no SSH server.`)) }) as never,
+      host: (name) =>
+        ({
+          name,
+          workDir: '/none',
+          exec: () => Promise.reject(new ActionError(`${name} has no SSH server.`)),
+        }) as never,
       ownHost: () => {
         throw new Error('No host is asked.')
       },
