@@ -35,7 +35,7 @@ test('a member that was restored alone is replaced, and the writes of the quorum
   await until('all three to answer', async () => (await membersNow(world)).length === 3)
   await etcdctl('h2', 'put', 'kept', 'yes')
   const run = await begin('etcd-replace-member', { member: 'etcd-1', to: 'h4' })
-  expect(await approve(run)).toMatch(/is running as a different cluster.*will be lost/)
+  expect(await approve(run)).toMatch(/is running as a different cluster.*will be lost/s)
   await run.result()
   await untilSound(world, 3)
   expect(await etcdctl('h4', 'get', 'kept', '--print-value-only')).toBe('yes')
