@@ -1,6 +1,6 @@
 import type { Command } from './command.ts'
 
-/** What a plugin supplies to the command line. Every command loads it, so it imports its code on demand. */
+/** The command-line part of a plugin. Every command loads it, so it imports its code on demand. */
 export interface CliPlugin {
   /** Includes discovery, if the system has it. */
   readonly commands?: readonly Command[]

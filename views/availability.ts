@@ -120,3 +120,18 @@ export function withOutage(measured: Availability): Availability {
   }
   return { ...measured, writes: counted(measured.writes), reads: counted(measured.reads) }
 }
+
+/** Returns the result of a probe that measured nothing. `stopped` is the reason. */
+export function unmeasured(stopped: string): Availability {
+  const nothing = { acknowledged: 0, failed: {}, longestGapMs: 0, unavailableMs: 0 }
+  const now = Date.now()
+  return {
+    cluster: '',
+    sinceMs: now,
+    untilMs: now,
+    notMeasuredMs: 0,
+    writes: nothing,
+    reads: nothing,
+    stopped,
+  }
+}

@@ -12,13 +12,13 @@ export async function checkOwnKind(environment: Environment, name: string): Prom
   if (!environment.kinds.has(kind)) {
     const hint = 'Set QUORATE_ACTIONS to the directory that defines the kind, and check it with quorate lint.'
     const seen = 'the kind is unknown, so nothing was checked'
-    return { differences: [{ where: name, expected: `the kind ${kind}`, seen, hint }] }
+    return { differences: [{ where: name, expected: `the kind ${kind}`, seen, hint }], unknown: [] }
   }
   const run = { id: 'inventory-check', key: 'inventory-check', runbook: '', hash: '' }
   const context = await createReadingContext(environment, { run }, new AbortController().signal)
   const callExternalActivity = () =>
     Promise.reject(new InputError('External activities can only be called from a worker.'))
-  const { findings } = await kindOf(environment, context.inventory, name).diagnose(
+  const { findings, unknown } = await kindOf(environment, context.inventory, name).diagnose(
     { ...context, callExternalActivity },
     cluster,
     false,
@@ -33,5 +33,5 @@ export async function checkOwnKind(environment: Environment, name: string): Prom
   const urgent = findings
     .filter(({ severity }) => severity === 'urgent')
     .map((one) => ({ ...one, where: name, expected: 'a healthy cluster', seen: one.message, hint: '' }))
-  return { differences: [...urgent, ...silent.flat()] }
+  return { differences: [...urgent, ...silent.flat()], unknown }
 }

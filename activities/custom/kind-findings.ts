@@ -5,7 +5,7 @@ import { mapValues, own } from '../../dsl/util/json.ts'
 import { shortened } from '../../dsl/util/text.ts'
 import { type ClusterDiagnosis, type Finding, manualRemedy, runRemedy } from '../engine/action/finding.ts'
 
-/** What the `member` action of a kind says about one member. */
+/** The output of a kind's `member` action. */
 export interface MemberReport {
   readonly status: MemberStatus
   /** The `finding` output, or "". */

@@ -22,9 +22,9 @@ export const etcdPlugin: Plugin = {
   kind: etcdKind,
   connect: (environment) => etcdConnections(createEtcdPool(ownHostsOf(environment))),
   async checkInventory(environment, cluster) {
-    const differences = await checkInventory(environment, cluster)
+    const checked = await checkInventory(environment, cluster)
     const routes = await findRoutes(environment, cluster)
-    return { differences, routes, notes: describeRoutes(routes) }
+    return { ...checked, routes, notes: describeRoutes(routes) }
   },
   checkCredentials: async ({ name, tls }) => tls && tlsSource(name, tls)(),
   places: memberPlaces,

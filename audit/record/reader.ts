@@ -4,7 +4,7 @@ import type { AuditEvent } from './event.ts'
 
 type Output = Readonly<Record<string, unknown>>
 
-/** What a plugin supplies to reports and metrics. It reads its actions' events, including those of earlier releases. */
+/** Reads the events of a plugin's actions for reports and metrics, including the events of earlier releases. */
 export interface RunReader {
   /** Starts collecting the figures of a recovery from one run. */
   readonly collectRecovery?: () => {

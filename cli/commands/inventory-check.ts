@@ -14,7 +14,7 @@ export const inventoryCheck: Command = {
   details: `Reads the inventory from --inventory, QUORATE_INVENTORY, a running \`quorate up\` or inventory.yaml, and
 applies the changes stored in the audit log. It changes nothing. It reports whether this machine reaches each member directly or over SSH. A cluster of a custom
 kind is queried through that kind's action in QUORATE_ACTIONS. The action runs with this shell's secrets. Exits with code 1 if
-there are differences, and with code 2 if the file is invalid.`,
+there are differences, and with code 2 if the file is invalid. Checks that could not be completed are listed (\`unknown\` in JSON) and do not affect the exit code.`,
   flags: { inventory: { value: 'FILE', help: 'the inventory to check' }, ...recordFlag },
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
@@ -51,11 +51,17 @@ there are differences, and with code 2 if the file is invalid.`,
       const checked = await withRedaction(() => Promise.all(clusters.map(check)))
       const differences = checked.flatMap((one) => one.differences)
       const routes = checked.flatMap((one) => one.routes ?? [])
+      const unknown = checked.flatMap((one) => one.unknown)
       if (flags.on('json'))
-        terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes, keptChanges }, null, 2))
+        terminal.out(
+          JSON.stringify({ inventory: file, clusters, differences, unknown, routes, keptChanges }, null, 2),
+        )
       else {
         for (const line of checked.flatMap(({ notes = [] }) => notes)) terminal.out(line)
-        if (differences.length === 0) terminal.out(`${clusters.join(', ')}: no differences from ${file}.`)
+        for (const line of unknown) terminal.out(`Not checked: ${line}`)
+        const caveat = unknown.length > 0 ? ' Some checks could not be completed.' : ''
+        if (differences.length === 0)
+          terminal.out(`${clusters.join(', ')}: no differences from ${file}.${caveat}`)
         for (const { where, expected, seen: found, hint } of differences) {
           const text = `${where}: expected ${expected}; ${hint === '' ? found : `${found.replace(/\.$/, '')}. ${hint}`}`
           for (const line of wrapped(text, terminal.size().columns)) terminal.out(line)

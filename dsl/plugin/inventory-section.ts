@@ -3,7 +3,7 @@ import { addressHint } from '../util/address.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import type { Path } from '../yaml/yaml-node.ts'
 
-/** What a plugin supplies to the inventory. `Parsed` becomes part of every `Cluster`. */
+/** A plugin's section of the inventory. `Parsed` becomes part of every `Cluster`. */
 export interface InventorySection<Shared extends z.ZodRawShape, Own extends z.ZodRawShape, Parsed> {
   /** The keys under `defaults` and each host, and those under each cluster. */
   readonly keys: { readonly shared: Shared; readonly cluster: Own }
@@ -41,7 +41,7 @@ export interface SectionReport {
   requireHost(path: Path, host: string): void
 }
 
-/** Where a member listens and keeps its data. */
+/** A member's addresses, ports and data directory. */
 export interface MemberEndpoint extends Readonly<Record<'clientPort' | 'peerPort', number>> {
   readonly address: string
   readonly clientAddress?: string

@@ -129,7 +129,7 @@ campaignTest("a spare gets a quota that is not in the member's file", async () =
 campaignTest('inventory check and the inspection report the same faults', async () => {
   const codes = (all: readonly Finding[]) => all.map(({ code }) => code)
   const both = async () => [
-    codes(await checkInventory(at.environment, 'demo')),
+    codes((await checkInventory(at.environment, 'demo')).differences),
     codes((await at.act('etcd.survey', { inventory: true }))['findings']),
   ]
   expect(await both()).toEqual([[], []])
@@ -156,4 +156,17 @@ campaignTest('directories that someone moved aside are named with their keys', a
   expect((await at.act('recover.survey'))['conflicts'].slice(-2)).toMatchObject(
     aside.map((path) => ({ path })),
   )
+})
+
+test('a copy that cannot be identified is named by the inventory check and before a restore', async () => {
+  await startEmpty(['h2', 'h3'])
+  const path = `${at.lab.host('h2').layout.dataDir}.bak`
+  mkdirSync(`${path}/member/wal`, { recursive: true })
+  writeFileSync(`${path}/member/wal/0000000000000000-0000000000000000.wal`, 'damaged')
+  const doubt = `Could not identify the data in h2:${path}.`
+  expect((await checkInventory(at.environment, 'demo')).unknown).toContain(doubt)
+  const asked: unknown[] = []
+  const answer = (question: unknown) => (asked.push(question), 'reject' as const)
+  await countedRun(at.environment, 'etcd-restore-over', {}, { answer })
+  expect(JSON.stringify(asked)).toContain(doubt)
 })

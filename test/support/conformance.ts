@@ -19,7 +19,7 @@ interface Subject extends Readonly<Record<'cluster' | 'member' | 'code' | 'remed
   hasData(): Promise<boolean>
 }
 
-/** What every kind must support: a diagnosis, the inventory check, plans, the console and alerts. */
+/** The requirements for every kind: a diagnosis, the inventory check, plans, the console and alerts. */
 export async function expectConformance(subject: Subject): Promise<void> {
   const { world, cluster, member, code, remedy, restart } = subject
   const exitOf = async (...words: readonly string[]) => (await quorateProcess(words, world.environment)).code

@@ -15,7 +15,7 @@ import { type CountedActivity, RoundTrips, totalOf } from './round-trips.ts'
 
 export interface Counting {
   /** Answers a question. Approves by default. */
-  readonly answer?: () => DecisionKind | Promise<DecisionKind>
+  readonly answer?: (approval: unknown) => DecisionKind | Promise<DecisionKind>
   /** Called before each action. */
   readonly onCall?: (action: string) => unknown
   /** Called when a member goes down, or a recovery is approved, and when the members have started again. */
@@ -99,7 +99,7 @@ export async function countedRun(
       )),
     async decide({ approval, failure }) {
       if (!approval) throw new Error(failure.message)
-      const kind = await answer()
+      const kind = await answer(approval)
       if (program.quorum === 'lost') setDown(kind === 'approve')
       return { kind, by: 'test', reason: '' }
     },

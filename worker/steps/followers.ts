@@ -176,7 +176,12 @@ export class Followers {
 
 async function backUp(name: string, ports: ContinuousPorts): Promise<void> {
   const cluster = own((await ports.environment.inventory()).clusters, name)
-  await pluginOf(cluster)?.backUpContinuously?.(name, ports)
+  const follow = pluginOf(cluster)?.backUpContinuously
+  if (follow) await follow(name, ports)
+  else if (cluster?.backup?.continuous)
+    throw new Error(
+      'This kind of cluster has no continuous backup. Remove backup.continuous from its inventory.',
+    )
 }
 
 interface Telling {

@@ -90,6 +90,13 @@ const written = (count: number) => (details: MonitorDetails) =>
   (details.availability?.reads.acknowledged ?? 0) >= count
 
 describe('the probe', () => {
+  test('says that it measured nothing for a custom kind', async () => {
+    inventory = { ...etcd.inventory, kind: 'redis' }
+    const probe = begin()
+    await probe.until('a heartbeat', () => true)
+    expect(await probe.end()).toMatchObject({ stopped: 'this kind of cluster has no probe' })
+  })
+
   test('measures how long the quorum was lost, and deletes its key', async () => {
     const probe = begin()
     await probe.until('the first answers', written(10))

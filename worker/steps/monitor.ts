@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NewEvent } from '../../audit/record/event.ts'
-import { type Availability, availabilityIn } from '../../views/availability.ts'
+import { type Availability, availabilityIn, unmeasured } from '../../views/availability.ts'
 import { type ClusterStatus, clusterStatusIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { MonitorDetails, MonitorRequest } from '../../workflows/contract/ports.ts'
@@ -61,7 +61,7 @@ export async function monitorCluster(
     // The run restarts a probe that returns early, and Temporal retries a watch.
     if (attempt.continues() && availability) return availability
     if (attempt.continues()) throw signal.reason
-    if (availability === undefined) return null
+    if (availability === undefined) return probe ? unmeasured('this kind of cluster has no probe') : null
     await recordMeasured(environment, request, availability)
     return availability
   } finally {

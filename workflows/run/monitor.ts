@@ -1,6 +1,6 @@
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
 import { ActivityCancellationType, CancellationScope, scheduleActivity } from '@temporalio/workflow'
-import { type Availability, availabilityIn, type RequestStats } from '../../views/availability.ts'
+import { type Availability, availabilityIn, type RequestStats, unmeasured } from '../../views/availability.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 import type { MonitorRequest, RunIdentity, StepView } from '../contract/ports.ts'
 import { memoOf } from './run-memo.ts'
@@ -110,20 +110,6 @@ function lastFigures(cause: Error | undefined, { before }: MonitorRequest): Avai
       ? `the probe failed: ${cause.message}`
       : 'the worker running the probe was down when the run finished'
   return before === undefined ? unmeasured(stopped) : { ...before, stopped }
-}
-
-function unmeasured(stopped: string): Availability {
-  const nothing = { acknowledged: 0, failed: {}, longestGapMs: 0, unavailableMs: 0 }
-  const now = Date.now()
-  return {
-    cluster: '',
-    sinceMs: now,
-    untilMs: now,
-    notMeasuredMs: 0,
-    writes: nothing,
-    reads: nothing,
-    stopped,
-  }
 }
 
 /** Annotates the longest availability gaps with the step that was running when each one started. */

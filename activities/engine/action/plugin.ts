@@ -5,7 +5,7 @@ import type { ContinuousPorts, ProbeOptions, RunningProbe } from './background.t
 import type { Environment, SystemConnections } from './environment.ts'
 import type { ClusterKind } from './kind.ts'
 
-/** What a plugin supplies to a worker. docs/explanation/design.md lists the parts that are loaded elsewhere. */
+/** The worker's part of a plugin. docs/explanation/design.md lists the parts that are loaded elsewhere. */
 export interface Plugin {
   /** Each action declares its own needs, preconditions and prediction for plans. */
   readonly actions: readonly Action[]
@@ -25,6 +25,8 @@ export interface Plugin {
 
 export interface InventoryCheck {
   readonly differences: readonly Readonly<Record<'where' | 'expected' | 'seen' | 'hint', string>>[]
+  /** The checks that could not be completed. They do not count as differences. */
+  readonly unknown: readonly string[]
   /** How this machine reaches each member, as data and as sentences. */
   readonly routes?: readonly object[]
   readonly notes?: readonly string[]

@@ -1,4 +1,4 @@
-import { askScript } from '../host/ask.ts'
+import { readOutput } from '../host/ask.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import { readWalSegment, type WalSegment } from '../host/wal-end.ts'
@@ -14,12 +14,14 @@ export async function findMovedAside(
   { name: host, remote, layout, context }: EtcdHost,
   history: ClusterHistory,
   log: WalSegment | undefined,
-): Promise<readonly PlacedCopy[]> {
-  const { stdout } = await askScript(remote, listScript, [layout.dataDir])
+): Promise<{ copies: readonly PlacedCopy[]; unknown: readonly string[] }> {
+  const listed = await readOutput(remote, 'The list of directories', listScript, [layout.dataDir])
   const copies: PlacedCopy[] = []
-  for (const walDir of stdout.split('\n').filter(Boolean)) {
+  const unknown: string[] = []
+  for (const walDir of listed.split('\n').filter(Boolean)) {
     const path = walDir.replace(/(\/member)?\/wal$/, '')
     const { identity } = (await readDataDirectories(remote, { dataDir: path, walDir })).inPlace ?? {}
+    if (!identity) unknown.push(`Could not identify the data in ${host}:${path}.`)
     // Another cluster on this host can have a similar path.
     if (!identity || !lostCopies(history).some(({ clusterId }) => clusterId === identity.clusterId)) continue
     const own = await readWalSegment(remote, walDir, context.signal)
@@ -28,5 +30,5 @@ export async function findMovedAside(
     if (place !== 'same' && place !== 'behind')
       copies.push(copyOf(evidence, { kind: 'directory', host, path, place, keys: latestKeys(own.entries) }))
   }
-  return copies
+  return { copies, unknown }
 }

@@ -26,7 +26,7 @@ export async function withHistory(
   found: Backups,
   hash: boolean,
 ): Promise<Observation> {
-  const unknown = [...seen.unknown]
+  const unknown: string[] = []
   const [leading] = byRevision(seen.hosts.filter(({ status }) => status && status.leader !== '0'))
   const serving = seen.etcd.split
     ? leading && etcdHost({ cluster: scope.cluster, host: leading.host }, scope.context)
@@ -36,9 +36,9 @@ export async function withHistory(
     return seen.quorum.lost === 'no' ? noHistory : withoutQuorum(scope, seen, found)
   })
   if ('why' in read) unknown.push(`Could not check whether the cluster has lost writes: ${read.why}`)
-  const hosts = seen.quorum.lost === 'no' ? seen.hosts : withRemovals(seen.hosts)
+  const hosts = seen.quorum.lost === 'no' ? seen.hosts : markUnstartable(seen.hosts)
   const history = 'value' in read ? await withMovedAside(scope, hosts, read.value, unknown) : noHistory
-  return { ...seen, hosts, unknown, history }
+  return { ...seen, hosts, history, historyUnknown: unknown, unknown: [...seen.unknown, ...unknown] }
 }
 
 /** After a loss, adds the directories that someone moved aside. `unknown` receives the checks that failed. */
@@ -57,7 +57,10 @@ async function withMovedAside(
     )
     if ('why' in found)
       unknown.push(`Could not check for directories that were moved aside on ${host}: ${found.why}`)
-    else copies.push(...found.value)
+    else {
+      copies.push(...found.value.copies)
+      unknown.push(...found.value.unknown)
+    }
   }
   return { ...history, copies }
 }
@@ -66,7 +69,7 @@ async function withMovedAside(
  * Marks the members that must not be started. One that a peer has removed would exit as soon as it reaches that peer,
  * and one whose data is on two hosts could vote twice.
  */
-const withRemovals = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
+const markUnstartable = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
   hosts.map((one) => {
     const peers = hosts.filter(({ member, clusterId }) => member !== '' && clusterId === one.clusterId)
     const isRemoved = peers.some(({ segment }) => segment && removesMember(segment, one.memberId))

@@ -280,6 +280,8 @@ export interface Observation {
   readonly running: readonly Running[]
   /** Added by `withHistory`. */
   readonly history?: ClusterHistory
+  /** The entries of `unknown` that may hide a copy with other writes. */
+  readonly historyUnknown?: readonly string[]
   /** The checks that failed, one sentence each. */
   readonly unknown: readonly string[]
 }

@@ -8,7 +8,7 @@ import { serviceManager } from '../managers/manager.ts'
 import { type SettingValues, valuesOf } from '../settings/settings-text.ts'
 import { clientUrl, peerUrl } from '../../../dsl/etcd/layout.ts'
 
-/** What runs need from a host, beyond a working etcd. */
+/** The host prerequisites of runs, other than a working etcd. */
 export type HostSetup = Readonly<Awaited<ReturnType<typeof readSetup>>>
 
 export async function readSetup(

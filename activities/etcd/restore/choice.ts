@@ -22,7 +22,7 @@ export const surveyed = fieldsFrom(
     'unknown',
   ] as const),
   ...(['recommend', 'because', 'mendFirst', 'needless', 'startable', 'survivor', 'snapshot'] as const),
-  ...(['knownRevision', 'knownIndex', 'whyRevisionUnknown', 'lossByHost'] as const),
+  ...(['knownRevision', 'knownIndex', 'whyRevisionUnknown', 'lossByHost', 'historyUnknown'] as const),
   ...(['backups', 'newestBackup', 'point', 'rejected', 'timeline', 'lineage', 'conflicts'] as const),
 )
   .extend({

@@ -47,9 +47,16 @@ function ofOtherHistories({ choice: { survey, way, host, path } }: RecoveryQuest
   const isUsed = (one: (typeof survey.conflicts)[number]) =>
     way === 'snapshot' ? one.path === path : way === 'survivor' && one.path === '' && one.host === host
   const others = survey.conflicts.filter((one) => !isUsed(one))
-  const places = others.map((one) => (/\.db(\.\w+)*$/.test(one.path) ? 'a backup' : one.host))
+  const places = others.map((one) => (one.kind === 'backup' ? 'a backup' : one.host))
   const used = survey.conflicts.find(isUsed)
   return [
+    ...consequence(
+      'warning',
+      'history-unknown',
+      survey.historyUnknown.length > 0 &&
+        `Another copy may have newer writes. ${survey.historyUnknown.join(' ')}`,
+      'another copy may have newer writes.',
+    ),
     ...consequence(
       'note',
       'kept-history',

@@ -8,6 +8,7 @@ import { backupView } from '../backup/view.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
 import { finding } from '../../engine/action/finding.ts'
+import { placedCopy } from '../history/copy.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -136,13 +137,18 @@ export const survey = z.strictObject({
   conflicts: z
     .array(
       z.strictObject({
+        kind: placedCopy.shape.kind.default('member'),
         host: text.describe('The host or bucket'),
-        path: text.describe('The snapshot; "" for the data of a member'),
+        path: text.describe('The snapshot or directory; "" for the data of a member'),
         text: text.describe('A description of the copy and its latest keys'),
       }),
     )
     .default([])
     .describe('If the cluster has had several histories: the copies that may have writes of their own'),
+  historyUnknown: z
+    .array(text)
+    .default([])
+    .describe('The checks for copies with other writes that could not be completed'),
   unmounted: z.array(text).default([]).describe('Hosts of members whose data disk is not mounted'),
   startable: z.array(text).describe('Hosts of stopped members that still have their data and can be started'),
   backups: z.array(backupView).describe('Backups, newest first'),
@@ -199,6 +205,7 @@ export function completeSurvey(given: Values): Json {
     findings: [],
     rejected: [],
     conflicts: [],
+    historyUnknown: [],
     unmounted: [],
     differ: '',
     mendFirst: '',

@@ -120,13 +120,13 @@ const refusal = (code: string) => ({ nonRetryable: true, details: [{ kind: 'refu
 
 describe('looking', () => {
   test('an inventory that is right has no differences', async () => {
-    expect(await checkInventory(environment, cluster)).toEqual([])
+    expect((await checkInventory(environment, cluster)).differences).toEqual([])
   })
 
   test('an inventory that is wrong is told so, side by side', async () => {
     const right = inventory(lab.inventory)
     const wrong = { ...demo(), members: { 'etcd-1': 'h2', 'etcd-2': 'h1', 'etcd-3': 'h4' }, spares: ['h3'] }
-    const differences = await checkInventory(
+    const { differences } = await checkInventory(
       { ...environment, inventory: async () => ({ ...right, clusters: { [cluster]: wrong } }) },
       cluster,
     )

@@ -9,6 +9,7 @@ import { diagnose } from '../rules/diagnose.ts'
 import { type InventoryFinding, judgeInventory } from '../rules/inventory.ts'
 import { observeWithHistory } from './survey.ts'
 import type { Finding } from '../../engine/action/finding.ts'
+import type { InventoryCheck } from '../../engine/action/plugin.ts'
 
 /** A finding about the inventory, with the expected and the observed state. */
 export interface Difference extends Finding {
@@ -21,19 +22,24 @@ export interface Difference extends Finding {
   readonly hint: string
 }
 
+interface Checked extends InventoryCheck {
+  readonly differences: readonly Difference[]
+}
+
 /**
  * Observes a cluster as etcd-inspect does. Returns its differences from the inventory and its urgent findings.
  * Read-only. Throws `InputError` for an unknown cluster.
  */
-export async function checkInventory(environment: Environment, name: string): Promise<readonly Difference[]> {
+export async function checkInventory(environment: Environment, name: string): Promise<Checked> {
   const run = { id: 'inventory-check', key: 'inventory-check', runbook: '', hash: '' }
   const reading = await createReadingContext(environment, { run }, new AbortController().signal)
   const cluster = clusterNamed(reading.inventory, name)
   const loaded = cluster.tls && (await attempt(tlsSource(name, cluster.tls)))
   const own = { host: '', member: '', hint: '' }
+  const only = (one: InventoryFinding) => ({ differences: [differenceOf(name, one)], unknown: [] })
   if (loaded && 'why' in loaded) {
     const expected = 'valid TLS files on this machine'
-    return [differenceOf(name, found('inventory-certificate', { ...own, expected, seen: loaded.why }))]
+    return only(found('inventory-certificate', { ...own, expected, seen: loaded.why }))
   }
   // The context's own hosts would receive the binaries that some reads need.
   const hosts = environment.hosts(reading.inventory)
@@ -43,12 +49,9 @@ export async function checkInventory(environment: Environment, name: string): Pr
   })
   const seen = await observeWithHistory({ context, cluster }, { hash: true, setup: true })
   if (seen.unasked !== undefined)
-    return [
-      differenceOf(
-        name,
-        found('inventory-unchecked', { ...own, expected: 'access to the members', seen: seen.unasked }),
-      ),
-    ]
+    return only(
+      found('inventory-unchecked', { ...own, expected: 'access to the members', seen: seen.unasked }),
+    )
   const restated = (finding: Finding, expected: string, hint = ''): Difference => ({
     ...finding,
     where: name,
@@ -59,7 +62,7 @@ export async function checkInventory(environment: Environment, name: string): Pr
   const urgent = diagnose(seen).filter(
     ({ code, severity }) => severity === 'urgent' && !seen.etcd.findings.some((one) => one.code === code),
   )
-  return [
+  const differences = [
     ...judgeInventory(seen).map((one) => differenceOf(name, one)),
     ...seen.etcd.findings.map((one) => restated(one, 'a healthy member')),
     ...urgent.map((one) =>
@@ -70,6 +73,7 @@ export async function checkInventory(environment: Environment, name: string): Pr
       ),
     ),
   ]
+  return { differences, unknown: seen.unknown }
 }
 
 function differenceOf(cluster: string, one: InventoryFinding): Difference {

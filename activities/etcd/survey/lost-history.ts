@@ -27,13 +27,15 @@ export function conflictsOf(seen: Observation): RecoverySurvey['conflicts'] {
   const members = copies.filter(
     (one) => one.kind === 'member' && (hasOwnWrites(one) || one.place === 'unknown'),
   )
-  const own = historyToRecover(seen) && served.host !== '' ? [{ ...served, at: '' }] : []
+  const own =
+    historyToRecover(seen) && served.host !== '' ? [{ ...served, kind: 'member' as const, at: '' }] : []
   const followers = seen.etcd.split
     ? []
     : seen.etcd.members.filter(({ healthy, host }) => healthy && host !== served.host)
   const also =
     followers.length === 0 ? '' : ` and its copy on ${followers.map(({ host }) => host).join(', ')}`
   return [...own, ...members, ...movedAside(seen.history), ...(backup ? [backup] : [])].map((copy) => ({
+    kind: copy.kind,
     host: copy.host,
     path: copy.kind === 'backup' || copy.kind === 'directory' ? copy.path : '',
     text: copyText(copy) + (copy === own[0] ? also : ''),

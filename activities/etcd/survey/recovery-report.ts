@@ -86,6 +86,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     findings,
     instead: verdict === 'no' ? adviceWhileServing(seen, hosts, clusterId) : '',
     conflicts: conflictsOf(seen),
+    historyUnknown: [...(seen.historyUnknown ?? [])],
     members: [...(membersIn(seen.etcd) ?? [])],
     hosts,
     ...known,

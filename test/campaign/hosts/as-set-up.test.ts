@@ -87,7 +87,7 @@ describeOnHosts('hosts with an unusual configuration', () => {
     changes['h5'] = { sudo: false }
     const check = actingOn(lab.inventory, asChanged)
     try {
-      const found = await checkInventory(check.environment, 'demo')
+      const { differences: found } = await checkInventory(check.environment, 'demo')
       expect(found.filter(({ hint }) => hint.includes('KillExcludeUsers')).map(({ where }) => where)).toEqual(
         ['h5'],
       )

@@ -65,7 +65,7 @@ describeOnHosts('`quorate inventory discover`', () => {
   async function differences(cluster: string): Promise<readonly string[]> {
     const { environment } = actingOn(file)
     try {
-      const found = await checkInventory(environment, cluster)
+      const { differences: found } = await checkInventory(environment, cluster)
       return found.map(({ where, expected, seen }) => `${where}: ${expected}; ${seen}`)
     } finally {
       await environment.close()

@@ -27,7 +27,7 @@ describeOnHosts('`quorate inventory check`', () => {
   ): Promise<readonly string[]> {
     const { environment } = actingOn(lab.inventory, (inventory) => withDemo(inventory, change))
     try {
-      const found = await checkInventory(environment, 'demo')
+      const { differences: found } = await checkInventory(environment, 'demo')
       return found.map(({ where, expected, seen }) => `${where}: ${expected}; ${seen}`)
     } finally {
       await environment.close()

@@ -164,7 +164,7 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
     expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/was\s+written/) })
     const own = actingOn(file)
     try {
-      expect(await checkInventory(own.environment, 'demo')).toEqual([])
+      expect((await checkInventory(own.environment, 'demo')).differences).toEqual([])
       await own.act('service.restart', { host: 'h5-m3' })
       await eventually(async () =>
         expect(await own.act('etcd.inspect')).toMatchObject({ healthy: true, voters: 3 }),

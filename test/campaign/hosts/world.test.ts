@@ -16,7 +16,7 @@ describeOnHosts('a world on real hosts', () => {
   test('its inventory has no difference from the hosts', async () => {
     const { environment } = actingOn(world.lab.inventory)
     try {
-      expect(await checkInventory(environment, 'demo')).toEqual([])
+      expect((await checkInventory(environment, 'demo')).differences).toEqual([])
     } finally {
       await environment.close()
     }
