@@ -36,7 +36,10 @@ export function checkedRuns(site: PowerSite) {
   const running = new Map<string, number>()
   let turn: Promise<unknown> = Promise.resolve()
   let checks: Promise<unknown> = Promise.resolve()
+  const transfers: Promise<void>[] = []
   async function check(host: string, what: string, ranEtcd: boolean): Promise<void> {
+    // A check freezes the host. A sender that tried to log in meanwhile would give up, and use the worker as a relay.
+    await Promise.all(transfers)
     const runs = runsEtcd(lab, host)
     const found = (await findUnflushed(lab, host)).filter(
       ({ path }) =>
@@ -61,10 +64,13 @@ export function checkedRuns(site: PowerSite) {
     },
     async onChange(command, { step, action }) {
       const { host } = command
-      await checks
+      for (let awaited; awaited !== checks;) await (awaited = checks)
+      let endTransfer: (() => void) | undefined
+      if (commandName(command) === 'send') transfers.push(new Promise((resolve) => (endTransfer = resolve)))
       const ranEtcd = runsEtcd(lab, host)
       running.set(host, (running.get(host) ?? 0) + 1)
       return async ({ code }) => {
+        endTransfer?.()
         running.set(host, (running.get(host) ?? 0) - 1)
         if (code !== 0) return
         sent.push(command.argv.join('\n'))
