@@ -5,6 +5,7 @@ import { cached } from '../dsl/util/cached.ts'
 import { isRecord, own, mapValues } from '../dsl/util/json.ts'
 import { matchesStep, withoutIterations } from './step-names.ts'
 import { isDetail, type TestCase } from './test-schema.ts'
+import type { ActionCall } from '../workflows/contract/ports.ts'
 
 const tlsRounds = ['trust', 'peers', 'clients'].flatMap((round): [string, string][] => [
   [`${round}/${round}Members`, `${round}Members`],
@@ -57,6 +58,27 @@ const renamed: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'etcd-rolling-upgrade': { well: 'now' },
   'kubernetes-restore': kubernetesSteps,
+}
+
+/** Actions that library runbooks have gained since the last release. */
+const added = new Set([
+  'etcd.clients',
+  'leases.replace',
+  'patroni.hosts',
+  'patroni.inspect',
+  'survivor.leases',
+])
+
+/** Omits the calls of added actions from a complete list, unless the list names them. */
+export function withoutAdded<Call extends Pick<ActionCall, 'action' | 'step'>>(
+  calls: readonly Call[],
+  expected: readonly unknown[],
+) {
+  const names = expected.flatMap((one) => (isRecord(one) ? Object.keys(one) : String(one)))
+  return calls.filter(
+    ({ action, step }) =>
+      !added.has(action) || names.some((name) => name === action || matchesStep(name, step)),
+  )
 }
 
 interface Segment {

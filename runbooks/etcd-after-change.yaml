@@ -5,8 +5,8 @@ title: Update everything that depends on the member list
 situation: A run was interrupted
 description: |
   Every runbook that adds, removes or moves members calls this one at the end. Run it yourself after a manual change to
-  the firewall, hosts files, HAProxy, kube-apiserver or Prometheus. Each step reads the current members from the
-  cluster, updates only its own entries, keeps a copy of the previous file and reloads the service. A step does nothing
+  the firewall, hosts files, HAProxy, kube-apiserver, Patroni or Prometheus. Each step reads the current members from
+  etcd, updates only its own entries, keeps a copy of the previous file and reloads the service. A step does nothing
   if its entries are up to date or if it is not configured under `after` in the inventory. To undo the updates, revert
   the membership change and run this runbook again.
 inputs:
@@ -26,6 +26,9 @@ steps:
     skippable: true
   - id: apiServers
     uses: kube.apiserver
+    skippable: true
+  - id: patroni
+    uses: patroni.hosts
     skippable: true
   - id: monitoring
     uses: prometheus.targets

@@ -48,6 +48,11 @@ checks:
           matching: true
           replacing: ${{ steps.plan.steps.exists(s, s.from == turn.host) }}
         else: ${{ turn.member }} cannot be moved to ${{ turn.host }}
+  - id: clients
+    uses: etcd.clients
+    with:
+      leaving: ${{ steps.plan.steps.map(s, s.from) }}
+      joining: ${{ steps.plan.steps.map(s, s.host) }}
 
 steps:
   - id: consent
@@ -56,6 +61,7 @@ steps:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
       consequences:
+        - ${{ steps.clients.consequences }}
         - kind: change
           brief: move ${{ steps.plan.steps.map(s, s.member + ' from ' + s.from + ' to ' + s.host).join(', ') }}.
           text: |
@@ -63,6 +69,9 @@ steps:
             ${{ steps.plan.text }}
         - { kind: effect, text: 'Failure tolerance while a member is down: ${{ steps.plan.lowest }}.' }
         - { kind: undo, text: 'To undo a finished move, move the member back.' }
+  - name: announce the new client endpoints
+    if: steps.clients.consequences.exists(c, c.code == "no-endpoint-remains")
+    notify: { message: '${{ inputs.cluster }}: ${{ steps.clients.notice }}' }
   - id: move
     name: for each change
     forEach: steps.plan.steps
@@ -75,6 +84,9 @@ steps:
           maxLag: ${{ inputs.maxLag }}
   - id: after
     uses: etcd.inspect
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
   plan: ${{ steps.plan.text }}
@@ -83,3 +95,7 @@ outputs:
   healthy: ${{ steps.after.healthy }}
   agree: ${{ steps.after.agree }}
   revision: ${{ steps.after.revision }}
+  endpointsBefore: ${{ steps.clients.before }}
+  endpoints: ${{ steps.clients.after }}
+  connected: ${{ steps.clients.connected }}
+  patroni: ${{ steps.database.lines }}

@@ -36,6 +36,11 @@ checks:
     else: ${{ inputs.member }} cannot be moved to ${{ inputs.to }}
   - set:
       old: ${{ steps.before.byName[inputs.member] }}
+  - id: clients
+    uses: etcd.clients
+    with:
+      leaving: ${{ [vars.old.host] }}
+      joining: ${{ [inputs.to] }}
 
 steps:
   - phase: Copy the data while the member is running
@@ -45,9 +50,12 @@ steps:
       covers: { harm: disruption }
       whenRequired: disruption
       consequences:
+        - ${{ steps.clients.consequences }}
         - { kind: change, text: 'move ${{ inputs.member }} from ${{ vars.old.host }} to ${{ inputs.to }}.' }
         - { kind: effect, text: 'Failure tolerance while it is down: ${{ steps.before.margin - 1 }}.' }
         - { kind: undo, text: 'To undo a finished move, move the member back.' }
+  - call: etcd.retire-endpoint
+    with: { clients: '${{ steps.clients }}' }
   - if: has(steps.destination.otherVersion) && steps.destination.otherVersion
     call: etcd.match-version
   - id: warm # A copy of a running member may be inconsistent. It only speeds up the final sync after the stop.
@@ -121,6 +129,9 @@ steps:
     uses: inventory.move
   - id: told
     call: etcd-after-change
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
   member: ${{ inputs.member }}
@@ -134,3 +145,7 @@ outputs:
   backup: ${{ steps.backup.path }}
   backupHost: ${{ steps.backup.host }}
   bytesCopied: ${{ steps.warm.bytesSent + steps.copy.bytesSent }}
+  endpointsBefore: ${{ steps.clients.before }}
+  endpoints: ${{ steps.clients.after }}
+  connected: ${{ steps.clients.connected }}
+  patroni: ${{ steps.database.lines }}

@@ -8,7 +8,8 @@ description: |
   transfers leadership first. Before each command and each reboot, the guard checks that the cluster maintains quorum
   without that host. The command runs as root and stops at the first error. In that case, the run waits for a decision
   and does not reboot the host. Before a reboot, a throwaway etcd checks that the member will start again. The run
-  continues with the next host once the member has caught up and stayed healthy. Commands cannot be rolled back. To
+  continues with the next host once the member has caught up and stayed healthy. Commands cannot be rolled back.
+  Before it reboots the host of a Patroni primary, the run always asks, and names the switchover. To
   change the etcd version, use etcd-rolling-upgrade.
 inputs:
   cluster: { type: cluster, description: The cluster whose hosts to patch }
@@ -34,10 +35,14 @@ with:
 checks:
   - id: before
     call: etcd.can-stop
-  - name: there is something to do
-    assert:
-      - that: inputs.command.trim() != "" || inputs.reboot
-        else: Specify a command, or leave reboot set to true.
+  - parallel:
+      - name: there is something to do
+        assert:
+          - that: inputs.command.trim() != "" || inputs.reboot
+            else: Specify a command, or leave reboot set to true.
+      - id: patroni
+        uses: patroni.inspect
+        with: { rebooting: '${{ steps.before.members.map(m, inputs.reboot, m.host) }}' }
 
 steps:
   - id: consent
@@ -52,6 +57,9 @@ steps:
             for each host of ${{ inputs.cluster }}, one at a time, ${{ inputs.command == "" ? "reboot it." : (inputs.reboot ? "run this as root, then reboot:" : "run this as root:") }}
             ${{ inputs.command }}
         - { if: steps.before.voters == 1, kind: effect, text: It will be unavailable while that member is stopped. }
+        - if: steps.patroni.consequences.size() > 0
+          kind: effect
+          text: It asks again before it reboots the host of a PostgreSQL primary.
         - { kind: undo, text: This cannot be undone. }
   - if: steps.before.voters == 1 && !inputs.ask # An outage is never approved in advance here.
     call: etcd.ask-outage
@@ -72,6 +80,8 @@ steps:
           run: [sh, -e, -c, '${{ inputs.command }}']
         timeout: ${{ inputs.patience }}
         skippable: true
+      - if: inputs.reboot
+        call: etcd.ask-failover
       - if: inputs.reboot
         uses: host.reboot
         timeout: ${{ inputs.patience }}
@@ -99,6 +109,7 @@ steps:
         steps:
           - name: '${{ member.name }}: check that etcd can start on ${{ member.host }}'
             uses: etcd.settings.try
+          - call: etcd.ask-failover
           - id: ready
             call: etcd.hand-over
             with: { patience: 5m }
@@ -116,6 +127,9 @@ steps:
           soak: ${{ inputs.soak }}
   - id: after
     call: etcd.same-data
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.patroni.states }}' }
 
 outputs:
   hosts: >-
@@ -123,3 +137,4 @@ outputs:
     steps.before.members.sortedBy(m, m.name).sortedBy(m, m.isLeader).map(m, m.host) }}
   leader: ${{ steps.after.leader }}
   version: ${{ steps.after.version }}
+  patroni: ${{ steps.database.lines }}

@@ -41,6 +41,10 @@ checks:
       way: rolling
       certificates: ${{ inputs.certificates }}
     else: The hosts of ${{ inputs.cluster }} cannot get these addresses
+  - id: clients
+    uses: etcd.clients
+    with:
+      readdressed: ${{ steps.plan.members }}
 
 steps:
   - phase: Prepare for both addresses
@@ -50,6 +54,7 @@ steps:
       covers: { harm: '${{ steps.before.voters == 1 ? "outage" : "disruption" }}' }
       whenRequired: '${{ steps.before.voters == 1 ? "" : "disruption" }}'
       consequences:
+        - ${{ steps.clients.consequences }}
         - { if: steps.before.voters == 1, kind: problem, text: '${{ inputs.cluster }} has only one member.' }
         - kind: change
           text: ${{ steps.plan.members.map(m, m.moves, m.host + ' ' + m.former + ' -> ' + m.address).join(', ') }}.
@@ -57,6 +62,8 @@ steps:
           text: >-
             ${{ steps.before.voters == 1 ? "It will be unavailable while that member restarts, which takes a few seconds and happens up to twice."
             : "The members restart in turn." }}
+  - call: etcd.retire-endpoint
+    with: { clients: '${{ steps.clients }}', serves: false }
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true }
@@ -67,6 +74,9 @@ steps:
     with:
       also: ${{ steps.plan.members.map(m, m.address) }}
     undo: firewall.ports
+  - if: steps.clients.patroni.size() > 0 # A rollback writes the old addresses again.
+    uses: patroni.hosts
+    undo: patroni.hosts
   - id: certificates # etcd reloads its certificate for every connection, so no restart is needed.
     name: install certificates for both addresses
     forEach: steps.plan.members.filter(m, m.certificates != "kept")
@@ -126,6 +136,9 @@ steps:
     noReturn: Clients now use the new addresses. To go back, run etcd-readdress with the old ones.
 
   - phase: Stop using the old addresses
+  - { id: learning, uses: etcd.clients }
+  - call: etcd.retire-endpoint
+    with: { clients: '${{ steps.learning }}' }
   - id: forget # etcd would fail to start if its configuration still had an address that the host no longer has.
     name: remove the old addresses from the configuration
     forEach: steps.plan.members.filter(m, m.settings.size() > 0)
@@ -153,8 +166,15 @@ steps:
           maxLag: ${{ inputs.maxLag }}
   - id: after
     call: etcd.same-data
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
   addresses: ${{ steps.plan.members.map(m, m.host + "=" + m.address) }}
   leader: ${{ steps.after.leader }}
   revision: ${{ steps.after.revision }}
+  endpointsBefore: ${{ steps.clients.before }}
+  endpoints: ${{ steps.clients.after }}
+  connected: ${{ steps.clients.connected }}
+  patroni: ${{ steps.database.lines }}

@@ -49,6 +49,11 @@ checks:
       way: ${{ inputs.way }}
       certificates: ${{ inputs.certificates }}
     else: The hosts of ${{ inputs.cluster }} cannot get these addresses
+  - id: clients
+    uses: etcd.clients
+    with:
+      readdressed: ${{ steps.plan.members }}
+      down: ${{ steps.plan.members.map(m, steps.plan.way == "together", m.host) }}
 
 steps:
   - id: rolling
@@ -99,6 +104,8 @@ steps:
         name: restore quorum
         if: steps.quorum.lost
         steps:
+          - call: etcd.retire-endpoint
+            with: { clients: '${{ steps.clients }}', serves: false }
           - name: open the firewall for the new addresses
             uses: firewall.ports
             with: { planned: true }
@@ -156,7 +163,14 @@ steps:
             skippable: true
           - id: told
             call: etcd-after-change
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
   way: ${{ steps.plan.way }}
   addresses: ${{ steps.plan.members.map(m, m.host + "=" + m.address) }}
+  endpointsBefore: ${{ steps.clients.before }}
+  endpoints: ${{ steps.clients.after }}
+  connected: ${{ steps.clients.connected }}
+  patroni: ${{ steps.database.lines }}

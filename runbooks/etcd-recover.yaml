@@ -17,6 +17,7 @@ inputs:
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
   prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before asking }
+  keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the recovered members must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -34,6 +35,7 @@ checks:
     uses: recover.choose
     with:
       survey: ${{ steps.survey }}
+      keepLeases: ${{ inputs.keepLeases }}
       way: ${{ inputs.way }}
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
   - id: plan
@@ -41,12 +43,14 @@ checks:
     with: { choice: '${{ steps.choice }}' }
   - id: question
     uses: recover.question
+    with: { canReplaceLeases: true }
 
 steps:
   - if: steps.choice.way == "start" || !inputs.prepare # Otherwise etcd.prepare-restore asks for approval.
     call: etcd.ask-recovery
   - name: recover ${{ inputs.cluster }}
     steps:
+      - set: { patroni: '${{ [""].take(0) }}' }
       - id: again
         name: start the members that still have their data
         if: steps.choice.way == "start"
@@ -75,11 +79,13 @@ steps:
             call: etcd.prepare-restore
             with: { approved: '${{ !inputs.prepare }}' }
             onFailure: rollback
-          - call: etcd.replace-cluster
+          - id: replaced
+            call: etcd.replace-cluster
             with:
               restore: ${{ steps.prepared.restore }}
               withData: ${{ steps.prepared.withData }}
               stable: ${{ inputs.stable }}
+          - set: { patroni: '${{ steps.replaced.patroni }}' }
     always:
       - name: report the outcome
         notify:
@@ -99,3 +105,6 @@ outputs:
   revision: ${{ steps.after.revision }}
   margin: ${{ steps.after.margin }}
   problems: ${{ steps.after.problems }}
+  endpointsBefore: ${{ steps.plan.endpointsBefore }}
+  endpoints: ${{ steps.plan.endpoints }}
+  patroni: ${{ vars.patroni }}

@@ -18,6 +18,13 @@ inputs:
     pick: host
     default: ''
     description: The member's host, if SSH cannot reach it. You confirm that etcd is stopped and will stay stopped
+  successor:
+    {
+      type: string,
+      pick: host,
+      default: '',
+      description: 'The host of a member to be added next, for the notification',
+    }
   backup: { type: boolean, default: true, description: Take a verified backup first }
   stable: { type: duration, default: 5s, description: How long the other members must stay healthy after the removal }
 with:
@@ -71,6 +78,12 @@ checks:
     call: etcd.can-fence
     with:
       acknowledged: ${{ inputs.acknowledgeUnreachable }}
+  - id: clients
+    uses: etcd.clients
+    with:
+      leaving: ${{ [vars.old.host] }}
+      joining: ${{ [inputs.successor].filter(host, host != "") }}
+      down: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
 
 steps:
   - phase: Remove ${{ inputs.member }}
@@ -86,6 +99,8 @@ steps:
         - { kind: change, text: 'remove ${{ inputs.member }}.' }
         - { kind: loss, text: Writes that exist only in this data will be lost. }
         - { kind: undo, text: 'The removal cannot be undone, but the data directory on ${{ vars.old.host }} is kept.' }
+  - call: etcd.retire-endpoint
+    with: { clients: '${{ steps.clients }}', serves: '${{ vars.votes && !vars.failed }}' }
   - if: inputs.backup
     uses: etcd.backup
     with:
@@ -166,6 +181,9 @@ steps:
       - notify:
           message: ${{ vars.alarm }}
   - call: etcd-after-change
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
   member: ${{ inputs.member }}
@@ -176,3 +194,7 @@ outputs:
   voters: ${{ steps.after.voters }}
   margin: ${{ steps.after.margin }}
   alarm: ${{ vars.alarm }}
+  endpointsBefore: ${{ steps.clients.before }}
+  endpoints: ${{ steps.clients.after }}
+  connected: ${{ steps.clients.connected }}
+  patroni: ${{ steps.database.lines }}

@@ -86,6 +86,12 @@ checks: # Check the preconditions of both the removal and the addition before st
       model: ${{ vars.model.name }}
       replacing: ${{ vars.old.host == inputs.to }}
       without: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
+  - id: clients
+    uses: etcd.clients
+    with:
+      leaving: ${{ [vars.old.host] }}
+      joining: ${{ [inputs.to] }}
+      down: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
 
 steps:
   - phase: Replace ${{ inputs.member }} with a new member on ${{ inputs.to }}
@@ -95,8 +101,12 @@ steps:
       covers: { harm: disruption }
       whenRequired: disruption
       consequences:
+        - ${{ steps.clients.consequences }}
         - { kind: change, text: '${{ steps.plan.steps[0].text }}' }
         - { kind: undo, text: Removing a member cannot be undone. }
+  - name: announce the new client endpoints
+    if: steps.clients.consequences.exists(c, c.code == "no-endpoint-remains")
+    notify: { message: '${{ inputs.cluster }}: ${{ steps.clients.notice }}' }
   - if: has(steps.check.otherVersion) && steps.check.otherVersion
     call: etcd.match-version
   - id: backup
@@ -116,6 +126,7 @@ steps:
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
           backup: false
           stable: 1s
+          successor: ${{ inputs.to }}
       - set:
           aside: ${{ steps.removed.setAside }}
   - id: added
@@ -150,6 +161,9 @@ steps:
       vars.disputed && gate.byName[vars.name].healthy)
     every: 500ms
     timeout: 2m
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
   member: ${{ vars.name }}
@@ -164,3 +178,7 @@ outputs:
   problems: ${{ steps.after.problems }}
   backup: ${{ steps.backup.path }}
   backupHost: ${{ steps.backup.host }}
+  endpointsBefore: ${{ steps.clients.before }}
+  endpoints: ${{ steps.clients.after }}
+  connected: ${{ steps.clients.connected }}
+  patroni: ${{ steps.database.lines }}

@@ -69,6 +69,12 @@ checks:
           model: ${{ steps.before.members.filter(m, m.healthy)[0].name }}
           replacing: ${{ steps.plan.steps.exists(s, s.from == turn.host) }}
           without: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
+  - id: clients
+    uses: etcd.clients
+    with:
+      leaving: ${{ steps.plan.steps.map(s, s.from) }}
+      joining: ${{ steps.plan.steps.map(s, s.host) }}
+      down: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
 
 steps:
   - id: consent
@@ -77,6 +83,7 @@ steps:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
       consequences:
+        - ${{ steps.clients.consequences }}
         - kind: change
           brief: replace ${{ steps.plan.steps.map(s, s.member + ' on ' + s.from + ' -> ' + s.host).join(', ') }}.
           text: |
@@ -85,6 +92,9 @@ steps:
         - kind: effect
           text: 'Failure tolerance: ${{ steps.before.margin }} now, ${{ steps.plan.lowest }} at its lowest.'
         - { kind: undo, text: Removing a member cannot be undone. }
+  - name: announce the new client endpoints
+    if: steps.clients.consequences.exists(c, c.code == "no-endpoint-remains")
+    notify: { message: '${{ inputs.cluster }}: ${{ steps.clients.notice }}' }
 
   - phase: Remove the failed members and add their replacements
   - id: dead
@@ -98,6 +108,7 @@ steps:
           margin: 0
           acknowledgeUnreachable: '${{ turn.from in inputs.acknowledgeUnreachable ? turn.from : "" }}'
           stable: 1s
+          successor: ${{ turn.host }}
   - id: successors
     name: for each change
     forEach: steps.plan.steps.filter(s, s.failed)
@@ -134,6 +145,9 @@ steps:
       gate.voters == steps.before.voters && gate.problems.size() == 0
     every: 500ms
     timeout: 2m
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
   plan: ${{ steps.plan.text }}
@@ -141,3 +155,7 @@ outputs:
   members: ${{ steps.after.members.map(m, m.name) }}
   margin: ${{ steps.after.margin }}
   revision: ${{ steps.after.revision }}
+  endpointsBefore: ${{ steps.clients.before }}
+  endpoints: ${{ steps.clients.after }}
+  connected: ${{ steps.clients.connected }}
+  patroni: ${{ steps.database.lines }}

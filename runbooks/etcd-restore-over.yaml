@@ -24,6 +24,7 @@ inputs:
     pick: host
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
+  keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the restored cluster must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -66,6 +67,7 @@ checks:
     uses: recover.choose
     with:
       survey: ${{ steps.survey }}
+      keepLeases: ${{ inputs.keepLeases }}
       over: true
       way: '${{ inputs.host == "" ? inputs.way : "survivor" }}'
       host: ${{ inputs.host + inputs.snapshotHost }}
@@ -77,6 +79,7 @@ checks:
     with: { choice: '${{ steps.choice }}' }
   - id: question
     uses: recover.question
+    with: { canReplaceLeases: true }
 
 steps:
   - phase: Ask for approval, then back up and stop the wrong data
@@ -93,7 +96,8 @@ steps:
   - if: steps.plane.planes.size() > 0
     call: kubernetes.stop-control-plane
     with: { hosts: '${{ steps.plane.planes }}' }
-  - call: etcd.replace-cluster
+  - id: replaced
+    call: etcd.replace-cluster
     with:
       restore: ${{ steps.prepared.restore }}
       withData: ${{ steps.choice.oldHosts }} # A member that was failing to start may have created its directory since.
@@ -113,3 +117,6 @@ outputs:
   restoredRevision: ${{ steps.prepared.restore.loss.revision }}
   replacedBackups: ${{ steps.stopped.backups }}
   clusterId: ${{ steps.after.clusterId }}
+  endpointsBefore: ${{ steps.plan.endpointsBefore }}
+  endpoints: ${{ steps.plan.endpoints }}
+  patroni: ${{ steps.replaced.patroni }}

@@ -32,6 +32,7 @@ inputs:
   keys: { type: integer, default: -1, description: 'Expected key count, to override the manifest. -1 if unknown' }
   approved: { type: boolean, default: false, description: Approve the data loss in advance }
   compare: { type: boolean, default: false, description: Also show how much data the other methods would lose }
+  keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the restored members must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -46,6 +47,7 @@ checks:
     uses: recover.choose
     with:
       survey: ${{ steps.survey }}
+      keepLeases: ${{ inputs.keepLeases }}
       way: snapshot
       host: ${{ inputs.snapshotHost }}
       path: ${{ inputs.snapshotPath }}
@@ -98,3 +100,6 @@ outputs:
   left: ${{ steps.plan.left }}
   backup: ${{ steps.replaced.backup.path }}
   backupHost: ${{ steps.replaced.backup.host }}
+  endpointsBefore: ${{ steps.plan.endpointsBefore }}
+  endpoints: ${{ steps.plan.endpoints }}
+  patroni: ${{ steps.replaced.patroni }}

@@ -38,6 +38,7 @@ inputs:
     min: 0
     description: Minimum revision bump. Applies only when restoring with a new cluster ID. Set to 0 to keep the revision
   approved: { type: boolean, default: false, description: Approve the data loss in advance }
+  keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the members must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -52,6 +53,7 @@ checks:
     uses: recover.choose
     with:
       survey: ${{ steps.survey }}
+      keepLeases: ${{ inputs.keepLeases }}
       way: survivor
       host: ${{ inputs.host }}
       identity: ${{ inputs.identity }}
@@ -64,6 +66,7 @@ checks:
       choice: ${{ steps.choice }}
   - set:
       chosen: ${{ steps.choice }}
+      patroni: '${{ [""].take(0) }}'
 
 steps: # After a rejection, an operator decides whether to restart the fenced members.
   - id: renewed
@@ -76,27 +79,42 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
           approved: ${{ inputs.approved }}
       - set:
           chosen: ${{ steps.prepared.choice }}
-      - call: etcd.replace-cluster
+      - id: replaced
+        call: etcd.replace-cluster
         with:
           restore: ${{ steps.prepared.restore }}
           withData: ${{ steps.prepared.withData }}
           stable: ${{ inputs.stable }}
+      - set: { patroni: '${{ steps.replaced.patroni }}' }
   - id: forced
     name: force a single-member cluster, then add the others back
     if: inputs.identity == "same"
     steps:
       - id: first # If the policy would ask about stopping the survivor, ask about the whole recovery instead.
         steps:
-          - { id: expected, uses: recover.question }
+          - { id: expected, uses: recover.question, with: { canReplaceLeases: true } }
           - call: etcd.ask-recovery
             with: { question: '${{ steps.expected }}', whenRequired: disruption }
       - id: survivor
         call: etcd.try-survivor
       - set:
           chosen: ${{ steps.survivor }}
+      - id: usable
+        uses: recover.question
+        with: { canReplaceLeases: true, choice: '${{ vars.chosen }}' }
+      - set: { leases: '${{ steps.usable.replaced }}' }
+      - if: steps.usable.replacesLeases
+        steps:
+          - id: leases
+            name: count the leased keys
+            uses: leases.replace
+            with: { path: '${{ vars.chosen.path }}', revision: '${{ vars.chosen.revision }}', hosts: [] }
+          - set: { leases: '${{ steps.leases }}' }
       - id: question
         uses: recover.question
         with:
+          canReplaceLeases: true
+          replaced: ${{ vars.leases }}
           choice: ${{ vars.chosen }}
       - call: etcd.ask-recovery
         with:
@@ -127,6 +145,12 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
               ${{ vars.chosen.member }} started with revision ${{ steps.force.revision }} and ${{ steps.force.keys }} keys, but
               its copy had ${{ vars.chosen.revision }} and ${{ vars.chosen.keys }}. The old data is kept in
               ${{ steps.force.kept }}.
+      - if: steps.question.replacesLeases
+        steps:
+          - id: inPlace
+            uses: survivor.leases
+            with: { loss: '${{ steps.question.loss }}' }
+          - set: { leases: '${{ steps.inPlace }}' }
       - uses: etcd.config.write
         with:
           from: ${{ vars.chosen.host }}
@@ -159,6 +183,10 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
             with:
               member: ${{ other.member }}
               keepHost: ${{ other.reachable }}
+      - id: locks
+        call: etcd.release-locks
+        with: { replaced: '${{ vars.leases }}', stoppedAt: '${{ steps.question.replaced.beganAt }}' }
+      - set: { patroni: '${{ steps.locks.patroni }}' }
       - call: etcd.try-backup
       - id: grow # Members join as learners, because a second voting member would block all writes until it starts.
         name: for each member
@@ -199,3 +227,6 @@ outputs:
   agree: ${{ steps.after.agree }}
   members: ${{ steps.after.members.map(m, m.name + " on " + m.host) }}
   left: ${{ steps.plan.left }}
+  endpointsBefore: ${{ steps.plan.endpointsBefore }}
+  endpoints: ${{ steps.plan.endpoints }}
+  patroni: ${{ vars.patroni }}

@@ -28,6 +28,7 @@ inputs:
     pick: host
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
+  keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the restored cluster must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -87,6 +88,7 @@ checks:
     uses: recover.choose
     with:
       survey: ${{ steps.survey }}
+      keepLeases: ${{ inputs.keepLeases }}
       point: ${{ steps.point }}
       since: ${{ vars.since }}
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
@@ -118,7 +120,8 @@ steps:
       hosts: ${{ steps.plane.planes }}
 
   - phase: Replace the members
-  - call: etcd.replace-cluster
+  - id: replaced
+    call: etcd.replace-cluster
     with:
       restore: ${{ steps.prepared.restore }}
       withData: ${{ steps.prepared.withData }}
@@ -139,3 +142,6 @@ outputs:
   undone: ${{ steps.prepared.restore.lost }}
   backupOfThePresent: ${{ vars.backup }}
   clusterId: ${{ steps.after.clusterId }}
+  endpointsBefore: ${{ steps.plan.endpointsBefore }}
+  endpoints: ${{ steps.plan.endpoints }}
+  patroni: ${{ steps.replaced.patroni }}

@@ -37,6 +37,7 @@ checks:
     name: check the upgrade to ${{ inputs.version }}
     uses: etcd.upgrade.check
     else: ${{ inputs.cluster }} cannot be upgraded from ${{ steps.before.version }} to ${{ inputs.version }}
+  - { id: patroni, uses: patroni.inspect }
 
 steps:
   - phase: Stage the new binaries on every host
@@ -178,6 +179,9 @@ steps:
     if: steps.plan.kind == "minor"
     uses: etcd.backup
     with: { onSpare: true }
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.patroni.states }}' }
 
 outputs:
   from: ${{ steps.before.version }}
@@ -188,3 +192,4 @@ outputs:
   agree: ${{ steps.after.agree }}
   backup: ${{ steps.staged.path }}
   backupHost: ${{ steps.staged.host }}
+  patroni: ${{ steps.database.lines }}

@@ -53,6 +53,11 @@ checks:
       - call: etcd.can-fence
         with:
           acknowledged: '${{ turn.from in inputs.acknowledgeUnreachable ? turn.from : "" }}'
+  - id: clients
+    uses: etcd.clients
+    with:
+      leaving: ${{ steps.plan.steps.map(s, s.from) }}
+      down: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
 
 steps:
   - id: consent
@@ -61,6 +66,7 @@ steps:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
       consequences:
+        - ${{ steps.clients.consequences }}
         - kind: change
           text: >-
             shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members,
@@ -86,6 +92,9 @@ steps:
       gate.voters == steps.plan.voters && gate.problems.size() == 0
     every: 500ms
     timeout: 2m
+  - id: database
+    call: etcd.patroni-outcome
+    with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
   plan: ${{ steps.plan.text }}
@@ -94,3 +103,7 @@ outputs:
   voters: ${{ steps.after.voters }}
   margin: ${{ steps.after.margin }}
   revision: ${{ steps.after.revision }}
+  endpointsBefore: ${{ steps.clients.before }}
+  endpoints: ${{ steps.clients.after }}
+  connected: ${{ steps.clients.connected }}
+  patroni: ${{ steps.database.lines }}

@@ -31,6 +31,7 @@ inputs:
       old data
   approved: { type: boolean, default: false, description: Approve the data loss in advance }
   prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before asking }
+  keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -71,6 +72,7 @@ checks:
     uses: recover.choose
     with:
       survey: ${{ steps.survey }}
+      keepLeases: ${{ inputs.keepLeases }}
       way: ${{ inputs.way }}
       host: '${{ inputs.way == "survivor" ? "" : inputs.snapshotHost }}'
       path: '${{ inputs.way == "survivor" ? "" : inputs.snapshotPath }}'
@@ -93,12 +95,14 @@ checks:
       lostRevisions: 0
       lost: ''
       alarm: ''
+      patroni: '${{ [""].take(0) }}'
 
 steps:
   - if: steps.survey.lost && vars.asksFirst
     steps:
       - id: question
         uses: recover.question
+        with: { canReplaceLeases: true }
       - call: etcd.ask-recovery
         with:
           question: ${{ steps.question }}
@@ -127,6 +131,7 @@ steps:
               lostRevisions: ${{ steps.prepared.restore.lostRevisions }}
               lost: ${{ steps.prepared.restore.lost }}
               alarm: ${{ steps.replaced.alarm }}
+              patroni: ${{ steps.replaced.patroni }}
       - id: back
         call: kubernetes.start-control-plane
         with:
@@ -162,3 +167,6 @@ outputs:
     .filter(why, why != '') }}
   formerData: ${{ steps.back.lost.from }}
   apiServers: ${{ steps.back.complete.hosts.map(h, h.ready, h.host) }}
+  endpointsBefore: ${{ steps.plan.endpointsBefore }}
+  endpoints: ${{ steps.plan.endpoints }}
+  patroni: ${{ vars.patroni }}

@@ -49,6 +49,8 @@ export interface RecoverySource {
   readonly wholeUntilMs?: number | undefined
   /** For a survivor: roughly when it last had a leader. It has the writes up to that time. */
   readonly ledUntilMs?: number | undefined
+  /** Absent if the run restored leases as they were, although they may have been outdated. */
+  readonly leases?: 'replaced' | 'valid' | undefined
   /** True if a rollback removed the restored data. */
   readonly undone: boolean
   /** The number of revisions (for a snapshot) or log entries (for a survivor) known to be lost. */
@@ -67,6 +69,11 @@ export interface RecoverySource {
  */
 export const revivedLeases =
   'Leases that expired or were revoked after the restore point come back with their keys and can last a full TTL, so a former lock holder may hold its lock again.'
+
+const leaseTexts = {
+  replaced: 'Restored leases could not be renewed, and ended after their TTL.',
+  valid: 'No write was lost, so leases stayed valid.',
+}
 
 /** A sentence in parts. Plain strings are Quorate's own text; `quoted` parts may come from a host or a user. */
 export type Wording = readonly (string | { readonly quoted: string })[]
@@ -201,7 +208,9 @@ function sourceWording({ source, stopped, planned }: Recovery): Wording {
     wholeUntilMs === undefined
       ? ''
       : ` With the continuous backup, the data is complete up to ${utc(wholeUntilMs)}, revision ${revision}.`,
-    undone ? ' The rollback removed the restored data.' : ` ${revivedLeases}`,
+    undone
+      ? ' The rollback removed the restored data.'
+      : ` ${source.leases ? leaseTexts[source.leases] : revivedLeases}`,
   ]
 }
 

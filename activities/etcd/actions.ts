@@ -17,7 +17,7 @@ import { setAside, restore, activate, deactivate } from './data/actions.ts'
 import { cancelCopy } from './data/cancel-copy.ts'
 import { copy } from './data/copy.ts'
 import { same } from './data/same.ts'
-import { hostsFile, haproxyBackends, prometheusTargets } from './dependents/files.ts'
+import { hostsFile, haproxyBackends, prometheusTargets, patroniHosts } from './dependents/files.ts'
 import { firewallPorts } from './dependents/firewall.ts'
 import { kubeApiserver } from './dependents/kube-apiserver.ts'
 import { backupPrune } from './history/prune.ts'
@@ -84,6 +84,11 @@ import { binaryMatch } from './upgrade/match.ts'
 import { binaryStage } from './upgrade/stage.ts'
 import { binarySwitch, binaryRestore } from './upgrade/switch.ts'
 import { upgradeCheck, downgradeCheck } from './upgrade/upgrade-check.ts'
+import { clientsCheck } from './dependents/clients.ts'
+import { patroniInspect } from './dependents/patroni-inspect.ts'
+import { patroniResume } from './dependents/patroni-resume.ts'
+import { leasesEnd } from './leases/end.ts'
+import { leasesReplace, survivorLeases } from './restore/replace-leases.ts'
 
 /** The list is explicit so that the type checker, search and other tools can see it. */
 export const etcdActions: readonly Action[] = [
@@ -123,6 +128,9 @@ export const etcdActions: readonly Action[] = [
   timelineBegin,
   timelineCancel,
   changesApply,
+  leasesReplace,
+  survivorLeases,
+  leasesEnd,
   keysSince,
   keysLocate,
   keysStage,
@@ -184,6 +192,10 @@ export const etcdActions: readonly Action[] = [
   haproxyBackends,
   kubeApiserver,
   prometheusTargets,
+  clientsCheck,
+  patroniHosts,
+  patroniInspect,
+  patroniResume,
   bootstrapCheck,
   bootstrapDns,
   bootstrapNetwork,

@@ -1,6 +1,6 @@
 import type { Availability } from '../../views/availability.ts'
 import { type Recovery, type RecoverySource, ledUntil, acceptsWrites } from '../../views/recovery.ts'
-import { recordOf } from '../../dsl/util/json.ts'
+import { defined, recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
 import {
   backupsShape,
@@ -40,6 +40,9 @@ export class RecoveryCollector {
   #changed: unknown
   #survivor: { readonly source: RecoverySource; readonly copy: unknown } | undefined
   #source: RecoverySource | undefined
+  #leases: RecoverySource['leases']
+  /** The revision of the snapshot before its leases were replaced. */
+  #unedited: number | undefined
   /** The number of attempts to install the data from `#source`, excluding attempts known to have had no effect. */
   #placed = 0
 
@@ -80,7 +83,7 @@ export class RecoveryCollector {
             ? 'noWrite'
             : 'notWatched',
       apiReadyMs: this.#apiReadyMs,
-      source: this.#placed > 0 ? source : undefined,
+      source: this.#placed > 0 && source ? { ...source, ...defined({ leases: this.#leases }) } : undefined,
       now,
     }
   }
@@ -115,7 +118,8 @@ export class RecoveryCollector {
     }
     // The data may have been installed even if the action's outcome was never recorded.
     if (action === 'survivor.force' && !undo) this.#source = this.#survivor?.source
-    if (action === 'etcd.restore' && !undo) this.#source = this.#restored(numberIn(input['revision']))
+    if (action === 'etcd.restore' && !undo)
+      this.#source = this.#restored(this.#unedited ?? numberIn(input['revision']))
   }
 
   #done(action: string, input: Fields, output: Fields, atMs: number): void {
@@ -148,6 +152,14 @@ export class RecoveryCollector {
     }
     if (action === 'recover.question' && recordOf(output['point'])['path'])
       this.#point = recordOf(output['point'])
+    if (action === 'recover.question')
+      this.#leases =
+        output['replacesLeases'] === true
+          ? 'replaced'
+          : output['mayLoseWrites'] === false
+            ? 'valid'
+            : undefined
+    if (action === 'leases.replace') this.#unedited = numberIn(input['revision'])
     if (action === 'changes.apply') this.#changed = output['path']
     if (action === 'survivor.try') this.#tried(String(input['host']), output)
     if (this.#source === undefined) return

@@ -37,8 +37,8 @@ function checkAddresses(check: Check): void {
 
 /** Checks the hosts of external systems that need to know the member list. */
 function checkAfter(check: Check, name: string, after: AfterSource): void {
-  const { haproxy, kubeApiserver, hostsFile, prometheus } = after
-  for (const [kind, systems] of Object.entries({ haproxy, kubeApiserver, hostsFile, prometheus }))
+  const { haproxy, kubeApiserver, hostsFile, prometheus, patroni = [] } = after
+  for (const [kind, systems] of Object.entries({ haproxy, kubeApiserver, hostsFile, prometheus, patroni }))
     systems.forEach(({ host }, index) =>
       check.requireHost(['clusters', name, 'after', kind, index, 'host'], host),
     )

@@ -138,6 +138,10 @@ const after = z
       .array(z.strictObject({ host: fileHost, path: filePath }))
       .describe('Hosts files that list the members.')
       .default([]),
+    patroni: z
+      .array(z.strictObject({ host: fileHost, path: filePath }))
+      .describe('The configuration file of each Patroni server, whose etcd3.hosts lists the members.')
+      .exactOptional(),
     prometheus: z
       .array(
         z.strictObject({

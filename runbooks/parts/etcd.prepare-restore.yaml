@@ -17,7 +17,7 @@ steps:
   - id: first # If the policy would ask about the preparation, ask about the whole recovery instead.
     steps:
       - set: { choice: '${{ inputs.choice }}', point: '${{ inputs.choice.point }}', refusesLogin: false }
-      - { id: expected, uses: recover.question }
+      - { id: expected, uses: recover.question, with: { canReplaceLeases: true } }
       - call: etcd.ask-recovery
         with:
           question: ${{ steps.expected }}
@@ -84,9 +84,21 @@ steps:
       path: ${{ steps.sent.paths[inputs.plan.hosts[0]] }}
       sha256: ${{ steps.sent.sha256 }}
       others: ${{ inputs.plan.hosts }}
+  - id: usable # This refuses a snapshot that failed verification.
+    uses: recover.question
+    with: { canReplaceLeases: true, sent: '${{ steps.sent }}', snapshot: '${{ steps.snapshot }}' }
+  - set: { replaced: '${{ steps.usable.replaced }}' }
+  - if: steps.usable.replacesLeases
+    steps:
+      - id: leases
+        uses: leases.replace
+        with: { path: '${{ steps.sent.paths[inputs.plan.hosts[0]] }}', revision: '${{ steps.usable.revision }}' }
+      - set: { replaced: '${{ steps.leases }}' }
   - id: question
     uses: recover.question
     with:
+      canReplaceLeases: true
+      replaced: ${{ vars.replaced }}
       sent: ${{ steps.sent }}
       snapshot: ${{ steps.snapshot }}
       point: ${{ vars.point }}
@@ -100,7 +112,7 @@ steps:
         with:
           member: ${{ node.member }}
           host: ${{ node.host }}
-          path: ${{ steps.sent.paths[node.host] }}
+          path: ${{ steps.question.paths[node.host] }}
           initialCluster: ${{ inputs.plan.initialCluster }}
           revision: ${{ steps.question.revision }}
           bumpBy: ${{ steps.question.bumpBy }}

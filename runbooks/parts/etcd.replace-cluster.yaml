@@ -58,7 +58,8 @@ steps:
       - id: allow
         uses: service.enable
         undo: [uses: service.stop, uses: service.disable] # A reboot may have started etcd.
-  - uses: timeline.begin
+  - id: timeline
+    uses: timeline.begin
     undo: timeline.cancel
   - id: start # Start the members together, because none of them can serve without quorum.
     uses: service.startTogether
@@ -93,6 +94,11 @@ steps:
           formerId: ${{ inputs.choice.survey.clusterId }}
       - if: node.host != ""
         uses: inventory.add
+  - if: inputs.plan.endpointsBefore != inputs.plan.endpoints
+    notify:
+      message: >-
+        The client endpoints of ${{ inputs.cluster }} have changed from ${{ inputs.plan.endpointsBefore.join(',') }} to
+        ${{ inputs.plan.endpoints.join(',') }}. Update your clients.
   - id: counted # Clients may be writing already, so use the initial revision. Older etcdutl cannot bump revisions.
     uses: etcd.keys.count
     with:
@@ -123,8 +129,14 @@ steps:
   - parallel: # Run in parallel, so that a dead host in one step does not delay the other.
       - id: saved
         call: etcd.try-backup
+      - id: locks
+        call: etcd.release-locks
+        with:
+          replaced: ${{ inputs.restore.replaced }}
+          stoppedAt: '${{ inputs.choice.survey.lost ? inputs.restore.replaced.beganAt : steps.timeline.beganAt }}'
       - id: told
         call: etcd-after-change
 outputs:
   alarm: ${{ vars.alarm }}
   backup: ${{ steps.saved }}
+  patroni: ${{ steps.locks.patroni }}

@@ -273,7 +273,7 @@ export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> ext
   readonly run: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out>>
   readonly probe?: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out> | undefined>
   readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal | undefined
-  readonly harm?: (input: z.output<In>) => Omit<Harm, 'cluster'>
+  readonly harm?: (input: z.output<In>) => Omit<Harm, 'cluster'> | undefined
   readonly givesUp?: (input: z.output<In>, context: ActionContext) => Promise<OwnWrites | undefined>
   readonly copiesData?: (input: z.output<In>) => DataCopy
   readonly predict?: (input: z.output<In>, model: ClusterModel) => ClusterModel
@@ -329,7 +329,7 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
     run: (context) => run(input, context),
     ...(probe && { probe: (context: ActionContext) => probe(input, context) }),
     ...(disruption && { disrupts: disruption }),
-    ...(harm && { harm: harm(input) }),
+    ...defined({ harm: harm?.(input) }),
     ...(givesUp && { givesUp: (context: ActionContext) => givesUp(input, context) }),
     ...(copiesData && { copiesData: copiesData(input) }),
     ...(predict && { predict: (model: ClusterModel) => predict(input, model) }),

@@ -14,6 +14,8 @@ import { inspectWithData } from '../inspect/as-it-is.ts'
 import { wrongMembers } from '../inspect/judge-data.ts'
 import { readSettingsToSave } from '../config/saved-settings.ts'
 import { etcdHost } from '../host/etcd-host.ts'
+import { readLeased } from '../leases/census.ts'
+import { attempt } from '../../common/failure.ts'
 
 export const backup = defineAction({
   name: 'etcd.backup',
@@ -84,12 +86,16 @@ export const backup = defineAction({
     const taking = { ...asked, cluster, seen, differing, bytesPerSecond, isEncrypted: encrypt !== undefined }
     const { member, taker, places, taken } = await takeFromBest(context, taking)
     const { id: memberId, version, raftTerm: term } = member
-    const config = await readSettingsToSave(etcdHost({ cluster, host: member.host }, context))
+    const [config, counted] = await Promise.all([
+      readSettingsToSave(etcdHost({ cluster, host: member.host }, context)),
+      attempt(() => readLeased(context.cluster(name).endpoint(member.host).keyspace(context.signal))),
+    ])
+    const leased = 'value' in counted ? counted.value.census : undefined
     const { copies, missed } = await keepSnapshot({ context, cluster }, places, {
       from: taker,
       bytesPerSecond,
       taken,
-      source: { clusterId: seen.clusterId, member: member.name, memberId, version, term, config },
+      source: { clusterId: seen.clusterId, member: member.name, memberId, version, term, config, leased },
       memberHosts: seen.members.flatMap(({ host, healthy }) => (healthy && host ? host : [])),
     })
     await forgetLeftovers(context, cluster, [taker, received.host].filter(Boolean))

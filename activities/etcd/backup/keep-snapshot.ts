@@ -7,7 +7,10 @@ import type { BackupLocation } from './store.ts'
 
 interface Keeping extends Omit<Storing, 'facts' | 'encrypt'> {
   /** The member that the snapshot came from. */
-  readonly source: Pick<Storing['facts'], 'clusterId' | 'member' | 'memberId' | 'version' | 'term' | 'config'>
+  readonly source: Pick<
+    Storing['facts'],
+    'clusterId' | 'member' | 'memberId' | 'version' | 'term' | 'config' | 'leased'
+  >
 }
 
 /** Turns a snapshot into a backup: encrypts it, stores it with a manifest, and removes the original. */

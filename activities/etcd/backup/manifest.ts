@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { savedSettings } from '../config/saved-settings.ts'
+import { leaseCensus } from '../leases/census.ts'
 
 /**
  * The manifest, stored as `FILE.json` next to the backup. It is written last, so a file without a manifest is not a
@@ -49,6 +50,8 @@ const stored = z.object({
   storedSha256: z.string(),
   /** The member's settings, without secrets; absent before version 0.4.0, or if they could not be read. */
   config: savedSettings.optional(),
+  /** The leased keys just after the snapshot; absent before version 0.4.0, or if they could not be read. */
+  leased: leaseCensus.optional(),
   /** The age recipients that the file is encrypted to; empty if it is not encrypted. */
   recipients: z.array(z.string()),
 })

@@ -6,6 +6,7 @@ import type { Repository } from './repository.ts'
 import { type Backup, findBackupDefect } from './store.ts'
 import { type Lineage, ownerships } from './timeline.ts'
 import { blankOf } from '../../common/blank.ts'
+import { leaseCensus } from '../leases/census.ts'
 
 const text = z.string()
 
@@ -52,6 +53,7 @@ export const backupView = z.strictObject({
   ...lineageFields,
   version: text.describe('Version of etcd on the member that the snapshot was taken from'),
   storageVersion: text.describe('Storage version of the data; "" before etcd 3.6'),
+  leased: leaseCensus.optional().describe('For a "sound" backup: the leased keys, if they were counted'),
 })
 
 export type BackupView = z.output<typeof backupView>
@@ -105,7 +107,18 @@ export function viewOf(
   const state = why === undefined ? 'unread' : why === '' ? 'sound' : 'broken'
   const whose = { timeline: lineage.timelineOf(manifest), ownership: lineage.ownershipOf(manifest) }
   const { version, storageVersion } = manifest
-  return { host, path, state, why: why ?? '', version, storageVersion, ...whose, ...reportedFacts(manifest) }
+  const leased = state === 'sound' && manifest.leased && { leased: manifest.leased }
+  return {
+    host,
+    path,
+    state,
+    why: why ?? '',
+    version,
+    storageVersion,
+    ...whose,
+    ...leased,
+    ...reportedFacts(manifest),
+  }
 }
 
 /** Returns the values of `backupFacts`. */

@@ -174,7 +174,7 @@ const downgradeActions = {
   cancel: DowngradeAction.Cancel,
 }
 
-function disarming({ memberId, kind }: Alarm): IAlarmRequest {
+export function disarming({ memberId, kind }: Alarm): IAlarmRequest {
   return { action: AlarmAction.Deactivate, memberID: decimal(memberId), alarm: alarmTypes[kind] }
 }
 

@@ -9,7 +9,7 @@ export function keyNames(keys: readonly { readonly key: Buffer }[]): string[] {
 }
 
 /** Formats a key. Escapes binary keys and shows both ends of long ones, so that different keys look different. */
-function keyText(key: Buffer): string {
+export function keyText(key: Buffer): string {
   const textOf = (part: Buffer) =>
     isUtf8(key)
       ? JSON.stringify(part.toString())

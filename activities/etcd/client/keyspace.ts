@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { AllTimeouts } from '../../../dsl/inventory/timeouts.ts'
 import { count } from './answers.ts'
 import type { Channel } from './channel.ts'
-import { type StoredKey, rangeAnswer } from './stored-key.ts'
+import { bytes, type StoredKey, rangeAnswer } from './stored-key.ts'
 import { watch, type WatchedRevision } from './watch.ts'
 import { failureOf } from './errors.ts'
 
@@ -28,8 +28,12 @@ export interface Keyspace {
   /** Returns the TTL that a lease was granted with, or undefined if it no longer exists. */
   leaseSeconds(id: string): Promise<number | undefined>
   leases(): Promise<readonly string[]>
-  /** Revokes a lease, which deletes its keys, and grants it again. */
-  renewLease(id: string, seconds: number): Promise<void>
+  /** Returns the keys of a lease; none if it no longer exists. */
+  leaseKeys(id: string): Promise<readonly Buffer[]>
+  /** Grants a lease and returns its ID, which etcd chooses by default. */
+  grantLease(seconds: number, id?: string): Promise<string>
+  /** Revokes a lease, which deletes its keys. Does nothing if it no longer exists. */
+  revokeLease(id: string): Promise<void>
 }
 
 export interface KeyRange {
@@ -63,7 +67,9 @@ export const allKeys = rangeOf(Buffer.alloc(0))
 
 const versionAnswer = z.object({ version: z.string() })
 const timeToLiveAnswer = z.object({ grantedTTL: count })
-const leasesAnswer = z.object({ leases: z.array(z.object({ ID: z.string() })) })
+const keysAnswer = z.object({ keys: z.array(bytes) })
+const leaseAnswer = z.object({ ID: z.string() })
+const leasesAnswer = z.object({ leases: z.array(leaseAnswer) })
 const txnAnswer = z.object({
   responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }).nullish() })),
 })
@@ -115,10 +121,13 @@ export function keyspaceOver(
       return grantedTTL > 0 ? grantedTTL : undefined
     },
     leases: async () => leasesAnswer.parse(await read('LeaseLeases', {})).leases.map(({ ID }) => ID),
-    async renewLease(ID, TTL) {
+    leaseKeys: async (ID) =>
+      keysAnswer.parse(await read('LeaseTimeToLive', { ID, keys: true }, timeouts.read)).keys,
+    grantLease: async (TTL, ID = noLease) =>
+      leaseAnswer.parse(await change('LeaseGrant', { ID, TTL }, { ID, TTL })).ID,
+    async revokeLease(ID) {
       const failure = await failureOf(change('LeaseRevoke', { ID }, { ID }))
       if (failure && failure.code !== 'leaseNotFound') throw failure
-      await change('LeaseGrant', { ID, TTL }, { ID, TTL })
     },
   }
 }

@@ -46,8 +46,10 @@ function previewEndpoint(endpoint: EtcdEndpoint, record: ChangeRecord): EtcdEndp
         watch: (range, from) => keys.watch(range, from),
         leaseSeconds: (id) => keys.leaseSeconds(id),
         leases: () => keys.leases(),
+        leaseKeys: (id) => keys.leaseKeys(id),
         write: changing('KV.Txn', (writes: readonly unknown[]) => ({ keys: writes.length })),
-        renewLease: changing('Lease.LeaseGrant', (id: string) => ({ id })),
+        grantLease: changing('Lease.LeaseGrant', (seconds: number) => ({ seconds })),
+        revokeLease: changing('Lease.LeaseRevoke', (id: string) => ({ id })),
       }
     },
     put: changing('KV.Put', (key: Uint8Array) => ({ key: text(key) })),

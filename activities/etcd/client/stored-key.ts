@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { count, header } from './answers.ts'
 
-const bytes = z.instanceof(Uint8Array).transform((raw) => Buffer.from(raw.buffer, raw.byteOffset, raw.length))
+export const bytes = z
+  .instanceof(Uint8Array)
+  .transform((raw) => Buffer.from(raw.buffer, raw.byteOffset, raw.length))
 
 export const storedKey = z
   .object({

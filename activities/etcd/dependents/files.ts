@@ -10,11 +10,12 @@ import { withTargets } from './prometheus-targets.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { bracketed } from '../../../dsl/util/address.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import type { AfterSteps } from '../../../dsl/etcd/layout.ts'
+import { type AfterSteps, clientUrl } from '../../../dsl/etcd/layout.ts'
+import { withEtcdHosts } from '../patroni/config-file.ts'
 
 /** Defines an action that writes the list of started members to files specified in the inventory. */
 function listingMembers<File extends DependentFile>(
-  filesOf: (after: AfterSteps) => readonly File[],
+  filesOf: (after: AfterSteps, cluster: Cluster) => readonly File[],
   editOf: (
     file: File,
     members: readonly ReachedMember[],
@@ -25,12 +26,12 @@ function listingMembers<File extends DependentFile>(
     ...afterChange,
     timeoutMs: 120_000,
     preconditions: [
-      oneCluster(({ after }) => filesOf(after).length > 0),
-      fileReplaceable(({ after }) => filesOf(after)),
+      oneCluster((cluster) => filesOf(cluster.after, cluster).length > 0),
+      fileReplaceable((cluster) => filesOf(cluster.after, cluster)),
     ],
     run: async (asked: { readonly cluster: string }, context: ActionContext) => {
       const cluster = clusterNamed(context.inventory, asked.cluster)
-      const files = filesOf(cluster.after)
+      const files = filesOf(cluster.after, cluster)
       if (files.length === 0) return notConfigured
       const members = (await readMembers(cluster, context)).filter(({ name }) => name !== '')
       return outcome(
@@ -90,6 +91,21 @@ export const prometheusTargets = defineAction({
         edit: (text) => withTargets(text, path.endsWith('.json') ? 'json' : 'yaml', asked),
         hidden: true,
       }
+    },
+  ),
+})
+
+export const patroniHosts = defineAction({
+  name: 'patroni.hosts',
+  title: "update Patroni's etcd hosts",
+  doc: 'Sets etcd3.hosts to the current voting members in the files listed under after.patroni in the inventory. Patroni reads this setting only when it starts, and is neither reloaded nor restarted. Preserves the rest of the file and saves the previous version next to it. Skips hosts that are under leftOut, and files that use a proxy or DNS discovery.',
+  needs: ['api', 'host'],
+  ...listingMembers(
+    ({ patroni = [] }, { leftOut = [] }) =>
+      patroni.filter(({ host }) => !leftOut.includes(host)).map((file) => ({ ...file, hasSecrets: true })),
+    (_file, members, { etcd }) => {
+      const urls = serving(members).map((member) => member.clientUrl)
+      return { edit: (text) => withEtcdHosts(text, urls, Object.values(etcd).map(clientUrl)) }
     },
   ),
 })

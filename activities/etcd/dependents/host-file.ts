@@ -20,6 +20,8 @@ export interface FilePlace {
    * start a second API server from a copy of the manifest.
    */
   readonly hidden?: boolean
+  /** Keeps the content out of the audit log. */
+  readonly hasSecrets?: boolean
 }
 
 /**
@@ -28,7 +30,12 @@ export interface FilePlace {
  */
 export async function readHostFile(host: RemoteHost, place: Omit<FilePlace, 'host'>) {
   const { path } = place
-  const { code, stdout, stderr } = await askScript(host, readScript, [path, stemOf(place)])
+  const { code, stdout, stderr } = await askScript(
+    host,
+    readScript,
+    [path, stemOf(place)],
+    place.hasSecrets ? { prints: 'data' } : {},
+  )
   const [head = '', exists, owed] = /^([-+])([-+])\n/.exec(stdout) ?? []
   if (code !== 0 || head === '')
     throw new ActionError(

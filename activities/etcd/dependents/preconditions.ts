@@ -28,7 +28,7 @@ export const oneCluster = (isConfigured: (cluster: Cluster) => boolean): Precond
   }),
 })
 
-export type DependentFile = Pick<FileEdit, 'host' | 'path' | 'create'>
+export type DependentFile = Pick<FileEdit, 'host' | 'path' | 'create' | 'hasSecrets'>
 
 /** Builds the precondition that another system's file can be replaced. One failing host does not block the others. */
 export const fileReplaceable = (
@@ -44,10 +44,11 @@ export const fileReplaceable = (
   },
 })
 
-async function checkFile({ host, path, create }: DependentFile, context: ActionContext): Promise<Answer> {
+async function checkFile(file: DependentFile, context: ActionContext): Promise<Answer> {
+  const { host, path, create } = file
   const remote = context.host(host)
   const seen = await attempt(() =>
-    Promise.all([readHostFile(remote, { path }), checkHostNeeds(remote, { writable: [dirname(path)] })]),
+    Promise.all([readHostFile(remote, file), checkHostNeeds(remote, { writable: [dirname(path)] })]),
   )
   if ('why' in seen) return unknown(seen.why)
   const [{ text }, needs] = seen.value

@@ -28,8 +28,8 @@ export async function findLeftovers(context: ActionContext, clusterName: string,
     clusterId: seen.clusterId,
     memberIds: seen.members.map(({ id }) => id),
   }
-  const { haproxy, kubeApiserver, hostsFile, prometheus, firewall } = cluster.after
-  const edited = [...haproxy, ...kubeApiserver, ...hostsFile, ...prometheus]
+  const { haproxy, kubeApiserver, hostsFile, prometheus, firewall, patroni = [] } = cluster.after
+  const edited = [...haproxy, ...kubeApiserver, ...hostsFile, ...prometheus, ...patroni]
   const own = hostsOf(cluster)
   const hosts = await Promise.all(
     [...new Set([...own, ...edited.map(({ host }) => host)])].map(async (name) => {

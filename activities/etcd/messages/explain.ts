@@ -8,6 +8,7 @@ import { ofQuorum } from './quorum.ts'
 import { type Proposal, remedyText } from './remedies.ts'
 import { ofSpace, ofVersions } from './upkeep.ts'
 import { type Finding, type FindingRemedy, manualRemedy, runRemedy } from '../../engine/action/finding.ts'
+import { ofApplications } from './applications.ts'
 
 /** All finding codes, grouped by their heading in the docs. Never rename a code. */
 export const groups = {
@@ -17,6 +18,7 @@ export const groups = {
   'Membership and data': ofMembership,
   'Hosts and network': ofHosts,
   Space: ofSpace,
+  Applications: ofApplications,
   'Versions and size': ofVersions,
   'Member responses': ofAnswers,
   Inventory: ofInventory,
@@ -29,6 +31,7 @@ const messages = {
   ...ofMembership,
   ...ofHosts,
   ...ofSpace,
+  ...ofApplications,
   ...ofVersions,
   ...ofAnswers,
   ...ofInventory,

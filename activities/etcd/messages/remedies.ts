@@ -49,6 +49,8 @@ const clauses = {
   'etcd-rolling-upgrade': 'upgrade with etcd-rolling-upgrade',
   'etcd-rolling-restart': 'restart the members one at a time with etcd-rolling-restart',
   'etcd-downgrade': 'finish or cancel it with etcd-downgrade',
+  'etcd-resume-patroni':
+    'compare the servers again with etcd-resume-patroni, which promotes one only if it has all rows',
   'etcd-clean-up': 'remove them with etcd-clean-up',
   'etcd-expand': 'add members with etcd-expand',
   'etcd-shrink': 'remove a member with etcd-shrink',

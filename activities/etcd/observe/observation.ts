@@ -9,6 +9,7 @@ import type { DatabaseStatus } from '../restore/read-database.ts'
 import { exitCauseNames } from '../managers/known-exits.ts'
 import type { ClusterHistory } from '../history/copy.ts'
 import type { WalSegment } from '../host/wal-end.ts'
+import type { ObservedPatroni } from './patroni.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -278,6 +279,7 @@ export interface Observation {
   /** Hosts that no longer have the address that the other members use to reach them. Set only if quorum is lost. */
   readonly readdressed: readonly Readonly<Record<'host' | 'former' | 'address', string>>[]
   readonly running: readonly Running[]
+  readonly patroni?: ObservedPatroni
   /** Added by `withHistory`. */
   readonly history?: ClusterHistory
   /** The entries of `unknown` that may hide a copy with other writes. */

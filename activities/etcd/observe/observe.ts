@@ -17,6 +17,7 @@ import type { Observation, ObservedHost } from './observation.ts'
 import { awaitRestarts } from '../managers/restarts.ts'
 import { examineRunning } from './running.ts'
 import { etcdHost, type ClusterScope } from '../host/etcd-host.ts'
+import { observePatroni } from './patroni.ts'
 
 /** Optional parts of an observation, beyond the facts needed to decide on a recovery. */
 export interface Parts {
@@ -69,12 +70,13 @@ async function observeOnce(scope: ClusterScope, { hash, details, setup }: Parts)
     ])
     return { ...started, ...data, ...urls }
   }
-  const [hosts, readdressed, running, space, plane] = await Promise.all([
+  const [hosts, readdressed, running, space, plane, patroni] = await Promise.all([
     Promise.all(before.map(examine)),
     isLost ? findReaddressed(scope, before) : [],
     examineRunning(scope, { etcd, hosts: isLost || details ? before : [] }),
     details ? observeDatabases(scope, etcd) : { databases: [], isCompacted: false },
     details ? observeControlPlane(scope, isLost) : noControlPlane,
+    details && !isLost ? observePatroni(scope) : undefined,
   ])
   return {
     ...members,
@@ -85,6 +87,7 @@ async function observeOnce(scope: ClusterScope, { hash, details, setup }: Parts)
     ways: network.ways,
     running: running.map(({ seen }) => seen),
     controlPlane: plane,
+    ...(patroni && { patroni }),
     certificates: own.certificates,
     moves: details ? await findMoves(scope, { etcd, hosts }) : [],
     unknown: [members, own, ...hosts, network, ...running].flatMap(({ unknown }) => unknown),

@@ -38,12 +38,16 @@ export const timelineBegin = defineAction({
       .optional()
       .describe('For an accepted loss: the members whose own writes are given up, as HOST/MEMBER-ID'),
   }),
-  output: z.strictObject({ timeline: z.string().describe('ID of the new timeline') }),
+  output: z.strictObject({
+    timeline: z.string().describe('ID of the new timeline'),
+    beganAt: z.string().describe('When it began, in UTC'),
+  }),
   example: {
     cluster: 'demo',
     hosts: ['host-1'],
     branch: { replaces: 'c1a5', parent: 'c1a5', revision: 1200 },
   },
+  complete: (given) => ({ beganAt: '', ...given }),
   run: async ({ cluster, hosts, branch, givenUp }, context) => {
     const write = async (name: string, timeline: TimelineRecord): Promise<string> => {
       const host = context.host(name)
@@ -72,7 +76,7 @@ export const timelineBegin = defineAction({
     // A retry gets back the timeline that the first attempt wrote.
     const timeline = timelineRecord.parse(JSON.parse(await write(first, made)))
     await waitForAll(others.map((name) => write(name, timeline)))
-    return { timeline: timeline.id }
+    return { timeline: timeline.id, beganAt: new Date(timeline.beganMs).toISOString() }
   },
 })
 

@@ -48,6 +48,7 @@ export const recoveryRequest = {
   identity: z.enum(['new', 'same']).default('new').describe('Whether a survivor gets a new cluster ID'),
   bump: z.int().min(0).default(1e9).describe('Minimum amount to bump the revision by. 0 leaves it unchanged'),
   keys: z.int().default(-1).describe('The number of keys in the snapshot; -1 to rely on its manifest'),
+  keepLeases: z.boolean().default(false).describe("Restore leases and Patroni's keys as they are"),
   otherNames: z
     .boolean()
     .default(false)

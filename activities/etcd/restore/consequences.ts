@@ -1,8 +1,10 @@
 import { otherWay } from './choice.ts'
 import { listed } from '../../../dsl/util/near.ts'
-import { ledUntil, revivedLeases } from '../../../views/recovery.ts'
+import { ledUntil } from '../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
 import type { RecoveryFigures, RecoveryQuestion } from './figures.ts'
+import { consequencesForLeases } from './lease-consequences.ts'
+import { endpointConsequences } from '../dependents/endpoints.ts'
 
 /** Lists what an approver must know about a recovery. The wording is matched by tests of released runbooks. */
 export function consequencesOfRecovery(
@@ -104,6 +106,8 @@ function ofRestore(asked: RecoveryQuestion, figures: RecoveryFigures): FoundCons
     ...consequence('change', way, `${changeOf(asked, figures)} Way: ${way}.`, proposalOf(asked, figures)),
     ...warningsOf(asked, figures),
     ...consequence('loss', 'lost-writes', lost, `${lossOf(asked, figures)}.`),
+    ...consequencesForLeases(asked, figures),
+    ...endpointConsequences(asked.plan.endpointsBefore, asked.plan.endpoints),
     ...effectsOf(asked),
     ...(planned && !survey.lost
       ? consequence(
@@ -220,7 +224,6 @@ const utcOf = (time: string): string =>
   /^\d{4}-/.test(time) ? `${time.slice(0, 19).replace('T', ' ')} UTC` : ''
 
 const effectsOf = ({ choice: { survey, planes }, plan }: RecoveryQuestion): FoundConsequence[] => [
-  ...consequence('effect', 'revived-leases', revivedLeases, 'Released locks and leases can return.'),
   ...consequence(
     'effect',
     'outage',

@@ -7,25 +7,40 @@ import { recoveryChoice, recoveryRequest } from './choice.ts'
 import { placement } from './plan.ts'
 import { distributed } from './snapshot-distribute.ts'
 import { verified } from './snapshot-verify.ts'
+import { replacedLeases, noneReplaced } from './replace-leases.ts'
 
 /** Computes what a recovery keeps and loses. */
 
 export const recoveryQuestion = z.strictObject({
   cluster: recoveryRequest.cluster,
   choice: recoveryChoice.describe('The output of recover.choose or recover.survivor'),
-  plan: fieldsFrom(placement, 'hosts', 'outlook', 'snapshotUnknown').describe('The output of recover.plan'),
+  plan: fieldsFrom(placement, 'hosts', 'outlook', 'snapshotUnknown', 'endpointsBefore', 'endpoints').describe(
+    'The output of recover.plan',
+  ),
   sent: distributed
     .optional()
     .describe('The output of snapshot.distribute, once the snapshot is on the hosts'),
   snapshot: verified.optional().describe('The output of snapshot.verify for that snapshot'),
   point: restorePoint.optional().describe('The restore point reached by applying the changes'),
   refusesLogin: z.boolean().default(false).describe('From changes.apply'),
+  canReplaceLeases: z
+    .boolean()
+    .default(false)
+    .describe('True if the runbook calls leases.replace when `replacesLeases` says so'),
+  replaced: replacedLeases.default(noneReplaced).describe('The output of leases.replace'),
 })
 
 export type RecoveryQuestion = z.output<typeof recoveryQuestion>
 export type RecoveryFigures = ReturnType<typeof figuresOf>
 
-export function figuresOf({ choice, sent, snapshot, point = choice.point }: RecoveryQuestion) {
+export function figuresOf({
+  choice,
+  sent,
+  snapshot,
+  point = choice.point,
+  replaced,
+  canReplaceLeases,
+}: RecoveryQuestion) {
   const { survey, way, host, path, bump } = choice
   const manifest = [...survey.backups, ...(sent?.backups ?? [])].find((one) => one.sha256 === sent?.sha256)
   const within = snapshot?.revision ?? choice.revision
@@ -42,10 +57,17 @@ export function figuresOf({ choice, sent, snapshot, point = choice.point }: Reco
   const bumpBy = bump === 0 ? 0 : Math.max(bump, 2 * (highest - within))
   const origin = originOf(choice, point, manifest)
   const warning = origin ? ownershipWarning(choice.cluster, origin) : ''
+  const writes = lostWrites(choice, revision, keys, manifest?.clusterId)
+  const mayLoseWrites =
+    way === 'snapshot' || (way === 'survivor' && (writes.lostRevisions !== 0 || writes.lost !== ''))
+  const stored = replaced.revision || within
   return {
+    mayLoseWrites,
+    replacesLeases: mayLoseWrites && canReplaceLeases && !choice.keepLeases,
+    replaced,
     branch: { replaces: survey.timeline, parent: origin?.timeline ?? '', revision },
     warning,
-    ...lostWrites(choice, revision, keys, manifest?.clusterId),
+    ...writes,
     loss: {
       source,
       revision: isRead || revision > 0 ? revision : -1,
@@ -54,11 +76,11 @@ export function figuresOf({ choice, sent, snapshot, point = choice.point }: Reco
     asChosen: warning === '' && sent?.hashed !== false && point.revision >= choice.point.revision,
     takenAt: manifest?.takenAt ?? ((!choice.named && survey.snapshot.at) || 'an unknown time'),
     point,
-    paths: sent?.paths ?? {},
-    revision: within,
+    paths: { ...sent?.paths, ...replaced.paths },
+    revision: stored,
     bumpBy,
-    raised: within + bumpBy,
-    keys: keys >= 0 ? [keys] : counted,
+    raised: stored + bumpBy,
+    keys: (keys >= 0 ? [keys] : counted).map((count) => count + replaced.addedKeys),
   }
 }
 

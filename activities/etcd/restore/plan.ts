@@ -18,6 +18,7 @@ import { unknownAbout } from './named-snapshot.ts'
 import { placementSentences } from './sentences.ts'
 import { restoreToken } from './restore-stage.ts'
 import { noSavedSettings, savedSettings } from '../config/saved-settings.ts'
+import { endpointsOn } from '../dependents/endpoints.ts'
 
 export const placement = z.strictObject({
   seats: z
@@ -39,6 +40,8 @@ export const placement = z.strictObject({
     )
     .describe('The members that are assigned a host'),
   hosts: z.array(z.string()).describe('The hosts of these members'),
+  endpointsBefore: z.array(z.string()).default([]).describe("The old members' client URLs"),
+  endpoints: z.array(z.string()).default([]).describe("The restored members' client URLs"),
   saved: savedSettings
     .default(noSavedSettings)
     .describe('The settings in the backup, if no host has a configuration to copy'),
@@ -108,6 +111,8 @@ export const recoverPlan = defineAction({
       snapshotUnknown: [],
       snapshotPlain: true,
       hosts: [],
+      endpointsBefore: [],
+      endpoints: [],
     }
     return { ...blank, ...summaryOf(placed, listOf(given['left']).map(textOf)), ...given, seats }
   },
@@ -153,6 +158,11 @@ export const recoverPlan = defineAction({
       snapshotUnknown: snapshot ? unknownAbout(snapshot) : [],
       snapshotPlain: snapshot?.packings.length === 0 && !snapshot.isBare,
       hosts: seats.map(({ host }) => host),
+      endpointsBefore: endpointsOn(listed, Object.values(listed.members)),
+      endpoints: endpointsOn(
+        listed,
+        seats.length > 0 ? seats.map(({ host }) => host) : Object.values(listed.members),
+      ),
       initialCluster: initialClusterText(Object.fromEntries(peers)),
       token: restoreToken(context),
       at: Object.fromEntries(

@@ -164,7 +164,7 @@ export const roomForScratch: typeof drillPossible = {
     const bytes = await measureSize(host, path)
     if (bytes === undefined) return noSnapshot(name, path)
     return hasRoom(host, [
-      { directory: host.workDir, bytes: 2 * bytes + newLogBytes, what: 'applying the changes' },
+      { directory: host.workDir, bytes: 2 * bytes + newLogBytes, what: 'a temporary etcd' },
     ])
   },
 }

@@ -9,6 +9,7 @@ import { restorePoint } from '../changes/point.ts'
 import { branchPoint } from './begin-timeline.ts'
 import { consequencesOfRecovery } from './consequences.ts'
 import { figuresOf, recoveryQuestion } from './figures.ts'
+import { replacedLeases } from './replace-leases.ts'
 
 const text = z.string()
 
@@ -33,6 +34,11 @@ const output = z.strictObject({
   ),
   lost: text.describe('A description of the lost writes; "" if there are none'),
   lostRevisions: z.int().describe('Number of lost revisions (log entries for a survivor); -1 if unknown'),
+  mayLoseWrites: z
+    .boolean()
+    .describe('False if the data is known to have every write, so that its leases are valid'),
+  replacesLeases: z.boolean().describe('True if the leases must be replaced before the cluster serves'),
+  replaced: replacedLeases.describe('The input of that name, for later steps'),
   takenAt: text.describe('Time of the snapshot in UTC'),
   point: restorePoint.describe(
     'The state that is restored. The path is "" if the snapshot is restored as is',

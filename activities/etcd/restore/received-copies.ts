@@ -15,6 +15,10 @@ export function receivedDirectory(host: RemoteHost, { run }: Pick<ActionContext,
   return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
 }
 
+/** Returns the directory for the run's snapshot after its leases have been replaced. */
+export const editedDirectory: typeof receivedDirectory = (host, context) =>
+  `${receivedDirectory(host, context)}.edited`
+
 /** Returns the path of the snapshot that `survivor.try` takes in this run. */
 export function survivorSnapshot(
   host: RemoteHost,

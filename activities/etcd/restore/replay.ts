@@ -1,6 +1,7 @@
 import { collect, inOrder } from '../../common/in-order.ts'
 import type { SegmentContent } from '../changes/piece.ts'
-import { allKeys, inTransactions, type Keyspace, type KeyWrite, noLease } from '../client/keyspace.ts'
+import { allKeys, type Keyspace, type KeyWrite, noLease } from '../client/keyspace.ts'
+import { rewrite, writeAll } from '../leases/rewrite.ts'
 
 /**
  * Advances a temporary etcd from its snapshot's revision to a later one. A lease that expired during the replay would
@@ -67,26 +68,6 @@ const writeOf = ([key, value]: [string, string | undefined]): KeyWrite => ({
   value: value === undefined ? undefined : Buffer.from(value, 'base64'),
 })
 
-async function writeAll(
-  keyspace: Keyspace,
-  writes: Iterable<KeyWrite> | AsyncIterable<KeyWrite>,
-): Promise<void> {
-  for await (const batch of inTransactions(writes)) await keyspace.write(batch)
-}
-
-/** Rewrites keys with the values that they had at a revision. */
-async function rewrite(
-  keyspace: Keyspace,
-  keys: readonly string[],
-  { revision, lease }: { readonly revision: number; readonly lease: (key: string) => string },
-): Promise<void> {
-  const read = async (name: string): Promise<KeyWrite> => {
-    const key = Buffer.from(name, 'base64')
-    return { key, value: (await keyspace.get(key, revision))?.value, lease: lease(name) }
-  }
-  await writeAll(keyspace, inOrder(keys, 16, read))
-}
-
 /** Reattaches leases to their keys, short leases last. */
 async function attachLeases(
   keyspace: Keyspace,
@@ -98,7 +79,8 @@ async function attachLeases(
   for (const long of [true, false]) {
     const entries = [...leased].filter(([, id]) => isLong(id) === long)
     const ids = new Set(entries.map(([, id]) => id))
-    await collect(inOrder(ids, 16, (id) => keyspace.renewLease(id, secondsOf(id))))
+    const renew = (id: string) => keyspace.revokeLease(id).then(() => keyspace.grantLease(secondsOf(id), id))
+    await collect(inOrder(ids, 16, renew))
     const keys = entries.map(([key]) => key)
     await rewrite(keyspace, keys, { revision, lease: (key) => leased.get(key) ?? noLease })
   }

@@ -13,26 +13,35 @@ import { hostFiles, readWhole } from '../backup/files.ts'
 import { type SnapshotFacts, snapshotFacts } from '../backup/snapshot-script.ts'
 import { type Channel, openChannel } from '../client/channel.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
-import { etcdEndpoint } from '../client/endpoint.ts'
+import { etcdEndpoint, disarming } from '../client/endpoint.ts'
 import { EtcdError } from '../client/errors.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { tokenKeeper, withToken } from '../client/token.ts'
 import type { MemberDialer } from '../client/way.ts'
 import { receivedDirectory } from './received-copies.ts'
+import type { Alarm } from '../client/answers.ts'
+import { AlarmAction } from 'etcd3'
+import { memberOn } from '../../common/look-up.ts'
+import { clientUrl } from '../../../dsl/etcd/layout.ts'
 
 /** A temporary etcd started from a snapshot. It is not a cluster member, so changes to it are not audited. */
 export interface ScratchEtcd {
   readonly endpoint: EtcdEndpoint
+  /** A time before etcd started. */
+  readonly startedMs: number
   /** True if the data has authentication enabled and etcd rejects the inventory's user or password. */
   refusesLogin(): Promise<boolean>
   /** Saves a snapshot to `result` and stops etcd. */
   save(): Promise<SnapshotFacts>
+  /** Stops etcd, and flushes the data directory if it is a member's. */
+  stop(): Promise<void>
+  raise(alarm: Alarm): Promise<void>
 }
 
 export interface ScratchRequest {
   readonly cluster: Cluster
   readonly host: string
-  /** Path of an unpacked snapshot on that host. */
+  /** Path of an unpacked snapshot on that host, or the data directory of a stopped single-member cluster. */
   readonly path: string
   readonly result?: string
 }
@@ -45,12 +54,22 @@ export async function withScratchEtcd<Result>(
   { cluster, host: name, path, result = '' }: ScratchRequest,
   use: (scratch: ScratchEtcd) => Promise<Result>,
 ): Promise<Result> {
-  const [host, { binDir }] = [context.host(name), layoutOn(cluster, name)]
+  const [host, layout, startedMs] = [context.host(name), layoutOn(cluster, name), Date.now()]
   // The etcd from an earlier attempt may still be cleaning up.
   const work = `${receivedDirectory(host, context)}.scratch/${randomBytes(6).toString('hex')}`
   // The resulting snapshot must list a member of the cluster.
-  const [member = ''] = Object.keys(cluster.members)
-  const words = [binDir, `${work}.pid`, String(scratchLimitMs / 1000), path, work, member, result]
+  const member = memberOn(cluster, name) ?? Object.keys(cluster.members)[0] ?? ''
+  const own = path === layout.dataDir ? [clientUrl(layout), layout.walDir ?? ''] : []
+  const words = [
+    layout.binDir,
+    `${work}.pid`,
+    String(scratchLimitMs / 1000),
+    path,
+    work,
+    member,
+    result,
+    ...own,
+  ]
   const input = new PassThrough()
   input.write(`${await readLogin(cluster)}\n`)
   let [printed, onReady] = ['', (_line: readonly string[]): void => undefined]
@@ -77,6 +96,18 @@ export async function withScratchEtcd<Result>(
         const login = keeperOf(cluster)?.renew(opened, undefined, { timeoutMs: timeouts.patient })
         const refusal = await login?.catch((error: unknown) => error)
         return refusal instanceof EtcdError && refusal.code === 'wrongPassword'
+      },
+      startedMs,
+      async raise(alarm) {
+        await opened.call(
+          'Alarm',
+          { ...disarming(alarm), action: AlarmAction.Activate },
+          { timeoutMs: timeouts.write },
+        )
+      },
+      async stop() {
+        input.end()
+        await ended
       },
       async save() {
         input.end('save\n')

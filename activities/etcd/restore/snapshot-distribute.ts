@@ -28,7 +28,13 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findSnapshot, type NamedSnapshot, unknownAbout } from './named-snapshot.ts'
-import { noteSent, readSent, receivedDirectory, survivorSnapshot } from './received-copies.ts'
+import {
+  noteSent,
+  readSent,
+  receivedDirectory,
+  survivorSnapshot,
+  editedDirectory,
+} from './received-copies.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-stage.ts'
 import { answerOf } from '../../common/answer-of.ts'
@@ -202,9 +208,14 @@ async function copyOnSource(context: ActionContext, { host, path, file }: Distri
 }
 
 /** Distributes the snapshot from the first host to the other hosts. */
-async function spread(context: ActionContext, source: RemoteHost, distribution: Distribution) {
+export async function spread(
+  context: ActionContext,
+  source: RemoteHost,
+  distribution: Omit<Distribution, 'cluster' | 'host' | 'addHash'>,
+  directory = receivedDirectory,
+) {
   const { path, to, file, backup, bytesPerSecond } = distribution
-  const directoryOn = (host: string) => receivedDirectory(context.host(host), context)
+  const directoryOn = (host: string) => directory(context.host(host), context)
   const digestOn = (host: string) => digestOf(context.host(host), `${directoryOn(host)}/${file}`)
   const others = to.filter((target) => target !== source.name)
   const digest = digestOn(source.name)
@@ -268,7 +279,8 @@ export const snapshotDiscard = defineAction({
       const layout = Object.hasOwn(etcd, name) ? etcd[name] : undefined
       const host = context.host(name)
       await discard(host, context, layout, survivor ? [survivorSnapshot(host, cluster, context)] : [])
-      await revokeKeyFor(host, receivedDirectory(host, context))
+      for (const directory of [receivedDirectory, editedDirectory])
+        await revokeKeyFor(host, directory(host, context))
       return `${name}:${receivedDirectory(host, context)}`
     })
     return { removed: await Promise.all(removed) }
@@ -284,7 +296,8 @@ async function discard(
   const own = receivedDirectory(host, context)
   // Earlier releases used one directory for all inventory hosts on a machine.
   const former = `${host.workDir}/restore/${plainName(context.run.key)}`
-  const copies = [own, `${own}.scratch`, `${own}.sent`, former, ...others]
+  const edited = editedDirectory(host, context)
+  const copies = [own, `${own}.scratch`, `${own}.sent`, `${edited}.sent`, edited, former, ...others]
   const argv = layout ? discardArgv(context, layout, copies) : removeArgv(...copies)
   await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
 }

@@ -16,18 +16,21 @@
 data=$1 copy=$2 name=$3 snapshot=$4 log=$5
 
 throwaway_clean() { remove_entry "$copy" "$snapshot.unverified" "$snapshot.unverified.part"; }
+save_snapshot() {
+  rm -f "$snapshot.unverified"
+  show_growth 'taking a snapshot' "$snapshot.unverified.part" "$copy/member/snap/db"
+  ctl --command-timeout="${limit}s" snapshot save "$snapshot.unverified" >&2 || fail 'could not take a snapshot of the copy'
+  kill "$growth_pid" 2>/dev/null
+  echo 'progress hashing the keys'
+}
 throwaway_begin
 make_directory "$(dirname "$snapshot")" || exit 1
 echo 'progress copying the data'
 copy_directory "$data" "$copy" "$log"
 echo 'progress starting a temporary etcd'
 throwaway_start "$copy" "$name" --force-new-cluster
-echo 'progress hashing the keys'
+after_state=save_snapshot
 throwaway_report
-rm -f "$snapshot.unverified"
-show_growth 'taking a snapshot' "$snapshot.unverified.part" "$copy/member/snap/db"
-ctl --command-timeout="${limit}s" snapshot save "$snapshot.unverified" >&2 || fail 'could not take a snapshot of the copy'
-kill "$growth_pid" 2>/dev/null
 throwaway_stop
 echo 'progress verifying the snapshot'
 verify_snapshot "$snapshot.unverified"

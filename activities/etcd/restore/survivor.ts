@@ -137,6 +137,7 @@ export const survivorForce = defineAction({
     }
     return {
       ...after,
+      revision: before.revision,
       peerUrls: [...own.peerUrls],
       peerUrlsBefore: [...(before.members[0]?.peerUrls ?? [])],
       kept,

@@ -12,7 +12,8 @@
 #   throwaway_begin                      kills any etcd from an earlier attempt, and arranges to stop etcd on exit
 #   throwaway_start DATA NAME [FLAG…]    starts etcd and waits until it serves linearizable reads
 #   ctl ARGUMENT…                        runs etcdctl against the temporary etcd
-#   throwaway_report                     prints the lines `state JSON`, `members JSON`, `count KEYS` and `kvhash JSON`
+#   throwaway_report                     prints the lines `state JSON`, `members JSON`, `count KEYS` and `kvhash JSON`,
+#                                        and runs the function named in `after_state` right after the first
 #   throwaway_stop                       stops etcd and waits until it has exited
 #   ids_of DATA                          prints the numeric USER:GROUP that etcd ran as
 #
@@ -46,6 +47,7 @@ read_login
 throwaway_pid=
 throwaway_url=
 throwaway_keys=
+throwaway_revision=
 
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
 gone() { [ -z "$throwaway_pid" ] || [ -z "$(stamp "$throwaway_pid")" ]; }
@@ -220,15 +222,20 @@ throwaway_stop() {
   rm -f "$mark"
 }
 
-# The count and the hash read the whole database, which can take minutes.
+# The count and the hash read the whole database, which can take minutes. Leases expire meanwhile, so both are of the
+# revision in the first status.
 # Counts keys with --limit, which does not affect the reported count, because etcdctl 3.4 has no --count-only.
 throwaway_report() {
   answer=$(ctl endpoint status -w json) || fail 'the temporary etcd did not report its status'
   echo "state $answer"
+  throwaway_revision=${throwaway_revision:-$(printf '%s\n' "$answer" | sed -n 's/.*"revision":\([0-9]*\).*/\1/p')}
+  "${after_state:-:}"
   answer=$(ctl member list -w json) || fail 'the temporary etcd did not list its members'
   echo "members $answer"
-  answer=$(ctl --command-timeout=30m get '' --from-key --keys-only --limit=1 -w fields) || fail 'the temporary etcd did not report its key count'
+  answer=$(ctl --command-timeout=30m get '' --from-key --keys-only --limit=1 --rev="${throwaway_revision:-0}" -w fields) || fail 'the temporary etcd did not report its key count'
   echo "count $(printf '%s\n' "$answer" | sed -n 's/^"Count" : //p' | tail -n 1)"
-  answer=$(ctl --command-timeout=30m endpoint hashkv -w json) || fail 'the temporary etcd did not report its key hash'
+  # Some releases refuse to hash the revision that was last compacted, unless it is asked for as the current one.
+  answer=$(ctl --command-timeout=30m endpoint hashkv --rev="${throwaway_revision:-0}" -w json 2>/dev/null) ||
+    answer=$(ctl --command-timeout=30m endpoint hashkv -w json) || fail 'the temporary etcd did not report its key hash'
   echo "kvhash $answer"
 }

@@ -13,6 +13,7 @@ import { confirming } from './replacement.ts'
 import { hasEnded } from './standing.ts'
 import { judgeSize, judgeVersions } from './versions.ts'
 import { type Finding, manualRemedy } from '../../engine/action/finding.ts'
+import { judgePatroni } from './patroni.ts'
 
 /** Applies all rules to an observation. Returns the findings in the order in which they should be handled. */
 export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine']): readonly Finding[] {
@@ -51,6 +52,7 @@ function withQuorum(seen: Observation): readonly RuleFinding[] {
     ...nextStart.filter((one) => !hasScript(one)),
     ...judgeHosts(seen),
     ...judgeSpace(seen),
+    ...judgePatroni(seen),
     ...judgeVersions(seen),
     ...judgeSize(seen),
     ...judgeLeftovers(seen),

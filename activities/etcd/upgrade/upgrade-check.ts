@@ -11,6 +11,7 @@ import { readV2Content } from './v2-content.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { leaderEndpoint } from './members-now.ts'
 import { whyNotDowngrade } from './judge-downgrade.ts'
+import { checkPatroni } from '../dependents/patroni-upgrade.ts'
 
 /** An entry in the member order of a rolling change. */
 export const ordered = z.strictObject({
@@ -32,7 +33,7 @@ const order = z
 export const upgradeCheck = defineAction({
   name: 'etcd.upgrade.check',
   title: 'check that the cluster can be upgraded',
-  doc: 'Checks whether a cluster can be upgraded to a version. An upgrade must go one minor version at a time, start from a sufficiently recent patch release, and not target a release with known data loss bugs. Also checks for v2 store keys before an upgrade to 3.6, and for authentication before an upgrade to 3.5. On hosts where the version is staged, checks that the target version accepts the current settings. Reports any blockers and the order in which to upgrade the members: followers by name, then the leader. Changes nothing.',
+  doc: 'Checks whether a cluster can be upgraded to a version. An upgrade must go one minor version at a time, start from a sufficiently recent patch release, and not target a release with known data loss bugs. Also checks for v2 store keys before an upgrade to 3.6, and for authentication before an upgrade to 3.5, and that Patroni can use the new version. On hosts where the version is staged, checks that the target version accepts the current settings. Reports any blockers and the order in which to upgrade the members: followers by name, then the leader. Changes nothing.',
   effect: 'read',
   needs: ['api', 'host'],
   subject: ['cluster', 'version'],
@@ -85,10 +86,12 @@ export const upgradeCheck = defineAction({
       auth: minorOf(version) === 5 && ((await leader?.usesAuth({ signal: context.signal })) ?? 'unknown'),
       members: checked,
     })
+    const patroni = await checkPatroni({ context, cluster }, versionsIn(seen), version)
     return {
       kind: verdict.kind,
-      problems: [...verdict.problems],
+      problems: [...verdict.problems, ...patroni.problems],
       warnings: [
+        ...patroni.warnings,
         ...verdict.warnings,
         ...checked.flatMap(({ ignored }) => ignored),
         ...sharingWarnings(context.inventory, cluster, version),
@@ -101,6 +104,8 @@ export const upgradeCheck = defineAction({
     }
   },
 })
+
+const versionsIn = ({ members }: Inspection) => members.flatMap(({ version }) => version || [])
 
 /** Returns the members in rolling change order: followers by name, then the leader. */
 export function leaderLast({ members }: Inspection) {
@@ -154,8 +159,16 @@ export const downgradeCheck = defineAction({
   run: async ({ cluster: name, version }, context) => {
     const { seen, members } = await checkMembers(context, name, version)
     const { clusterVersion, downgradeTo } = seen
+    const patroni = await checkPatroni(
+      { context, cluster: clusterNamed(context.inventory, name) },
+      versionsIn(seen),
+      version,
+    )
     return {
-      problems: [...whyNotDowngrade({ cluster: name, to: version, clusterVersion, downgradeTo, members })],
+      problems: [
+        ...whyNotDowngrade({ cluster: name, to: version, clusterVersion, downgradeTo, members }),
+        ...patroni.problems,
+      ],
       clusterVersion: `3.${minorOf(version)}.0`,
       staged: members.every(({ staged }) => staged),
       order: leaderLast(seen).filter((member) => member.version !== version),

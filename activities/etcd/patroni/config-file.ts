@@ -1,0 +1,91 @@
+import { isMap, isNode, isScalar, isSeq, parse, parseDocument } from 'yaml'
+import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
+import { recordOf } from '../../../dsl/util/json.ts'
+
+/** Reads and edits Patroni's configuration file. Source: Patroni 4.1.6, `get_etcd_client` in patroni/dcs/etcd.py. */
+
+/** Patroni parses with PyYAML, which implements YAML 1.1 and accepts repeated keys. */
+const options = { version: '1.1', uniqueKeys: false, logLevel: 'error' } as const
+
+/** The parser's message is dropped, because it can quote a password. */
+function settingsIn(text: string) {
+  try {
+    return recordOf(parse(text, options))
+  } catch {
+    return undefined
+  }
+}
+
+const wordOf = (value: unknown): string =>
+  typeof value === 'string' || typeof value === 'number' ? String(value) : ''
+
+/** Returns undefined if the text is not valid YAML. */
+export function patroniConfigIn(text: string) {
+  const all = settingsIn(text)
+  if (!all) return undefined
+  // Patroni tries the sections in alphabetical order. Source: `get_dcs` in patroni/dcs/__init__.py.
+  const section = (['etcd', 'etcd3'] as const).find((name) => name in all)
+  const etcd = recordOf(section && all[section])
+  const group = wordOf(recordOf(all['citus'])['group'])
+  const listed = [etcd['hosts'] ?? etcd['host']].flat().flatMap((one) => wordOf(one).split(','))
+  const port = wordOf(etcd['port']) || '2379'
+  return {
+    section,
+    name: wordOf(all['name']),
+    /** Undefined if the file does not name the scope. */
+    prefix:
+      all['scope'] === undefined
+        ? undefined
+        : `/${wordOf(all['namespace'] ?? 'service')}/${wordOf(all['scope'])}/${group}/`.replace(/\/+/g, '/'),
+    hosts: listed
+      .map((one) => one.trim())
+      .filter(Boolean)
+      .map((one) => (/:\d+$/.test(one) ? one : `${one}:${port}`)),
+    protocol: wordOf(etcd['protocol']) || 'http',
+    /** True if Patroni never asks etcd for its members. */
+    usesProxies: Boolean(etcd['use_proxies']),
+    /** The setting that takes precedence over the hosts. */
+    instead: ['proxy', 'url', 'srv', 'discovery_srv', 'srv_domain'].find((name) => name in etcd),
+  }
+}
+
+const hostOf = (url: string): string => url.replace(/^https?:\/\//, '')
+
+/** Sets the hosts to `urls`. `known` has the client URL of every host of the cluster. */
+export function withEtcdHosts(
+  text: string,
+  urls: readonly string[],
+  known: readonly string[],
+): Edited & { readonly note?: string | false } {
+  const config = patroniConfigIn(text)
+  if (!config) return { ok: false, message: 'it is not valid YAML' }
+  const { section = 'etcd3', hosts, instead, usesProxies, protocol } = config
+  if (instead)
+    return { ok: true, text, note: `Patroni uses ${section}.${instead}, which you must keep up to date.` }
+  if (usesProxies && !known.some((url) => hosts.includes(hostOf(url))))
+    return { ok: true, text, note: 'Patroni connects through proxies, which you must keep up to date.' }
+  const wanted = urls.map(hostOf)
+  const note =
+    urls.some((url) => !url.startsWith(`${protocol}:`)) &&
+    `etcd does not serve ${protocol}. Change ${section}.protocol and restart Patroni.`
+  if (wanted.toSorted().join() === hosts.toSorted().join()) return { ok: true, text, note }
+  const edited = replaced(text, section, wanted)
+  return patroniConfigIn(edited)?.hosts.join() === wanted.join()
+    ? { ok: true, text: edited, note }
+    : { ok: false, message: `it must set ${section}.hosts once, without an anchor or a merge key` }
+}
+
+/** Changes only the bytes of that entry, and keeps it a list or a string. */
+function replaced(text: string, section: string, hosts: readonly string[]): string {
+  const map = parseDocument(text, options).get(section)
+  const entryOf = (name: string) =>
+    isMap(map) ? map.items.find(({ key }) => isScalar(key) && key.value === name) : undefined
+  const { key, value } = entryOf('hosts') ?? entryOf('host') ?? {}
+  if (!isNode(key) || !isNode(value) || !key.range || !value.range || value.anchor) return text
+  const last = isSeq(value) && !value.flow ? value.items.at(-1) : value
+  const end = text.slice(0, isNode(last) ? last.range?.[1] : value.range[1]).trimEnd().length
+  const written = isSeq(value)
+    ? `[${hosts.map((host) => JSON.stringify(host)).join(', ')}]`
+    : JSON.stringify(hosts.join())
+  return `${text.slice(0, key.range[0])}hosts: ${written}${text.slice(end)}`
+}

@@ -1,0 +1,98 @@
+import { afterEach, expect, test } from '@jest/globals'
+import { approve, failureMessage } from '../../hosts/decisions.ts'
+import {
+  insertingThroughout,
+  type PatroniOptions,
+  type PatroniWorld,
+  startPatroniWorld,
+} from '../../hosts/patroni.ts'
+import { describeOnHosts } from '../../hosts/world.ts'
+import { until } from '../../support/until.ts'
+import type { Inputs } from '../../support/world.ts'
+
+const separate = { spares: 2, servers: ['h4', 'h5'] } as const
+const shared = { spares: 0, servers: ['h1', 'h2'] } as const
+const timeoutMs = 900_000
+
+describeOnHosts(
+  'Patroni with its default timing and TLS, when etcd is restored from before a switchover',
+  () => {
+    let world: PatroniWorld
+    afterEach(() => world?.close())
+
+    async function start(options: PatroniOptions): Promise<void> {
+      world = await startPatroniWorld(options)
+      await world.finish('etcd-backup')
+      await world.switchOver(...options.servers)
+    }
+    async function approved(runbook: string, inputs: Inputs) {
+      const run = await world.run(runbook, inputs)
+      await approve(run)
+      return JSON.stringify((await run.result()).outputs['patroni'])
+    }
+    const untilDemoted = (host: string) => until('a demotion', async () => !(await world.isPrimary(host)))
+
+    test.each([
+      { ...separate, failsafe: true, synchronous: false },
+      { ...shared, failsafe: true, synchronous: true, declared: true },
+      { ...separate, failsafe: false, synchronous: true },
+      { ...shared, failsafe: false, synchronous: false, declared: true },
+    ])(
+      'keeps all rows: failsafe $failsafe, synchronous $synchronous, on $servers',
+      async (options) => {
+        await start(options)
+        const [former, primary] = options.servers
+        const writers = await insertingThroughout(world, primary, async () => {
+          await world.loseEtcd()
+          if (!options.failsafe) await untilDemoted(primary)
+          const outcome = await approved('etcd-recover', {})
+          expect(outcome).toContain(`primary ${primary}, timeline ${options.failsafe ? 2 : 3} now`)
+          await world.untilStreams(former)
+        })
+        expect(writers).toEqual([primary])
+      },
+      timeoutMs,
+    )
+
+    test(
+      'promotes nobody while the host of the primary is down',
+      async () => {
+        await start({ ...shared, failsafe: true, declared: true })
+        const writers = await insertingThroughout(world, 'h2', async () => {
+          await world.loseEtcd()
+          await world.on('h2', 'systemctl mask --now etcd; sync')
+          await world.lab.kill('h2')
+          expect(await approved('etcd-recover', { acknowledgeUnreachable: ['h2'] })).toContain(
+            'Nobody was promoted. h2',
+          )
+          expect(JSON.stringify(await world.finish('etcd-inspect'))).toContain('patroni-on-hold')
+          expect(await failureMessage(await world.run('etcd-resume-patroni', { primary: 'h2' }))).toContain(
+            'registered: h1',
+          )
+          await world.lab.boot('h2')
+          await world.finish('etcd-resume-patroni')
+        })
+        expect(writers).toEqual(['h2'])
+      },
+      timeoutMs,
+    )
+
+    test(
+      'after a survivor keeps its cluster ID, an operator can choose the primary',
+      async () => {
+        await start({ ...shared, synchronous: true })
+        await world.loseEtcd(['h1', 'h2'])
+        await world.on('h2', 'systemctl stop patroni')
+        expect(await approved('etcd-restore-survivor', { identity: 'same', stable: '1s' })).toContain(
+          'Nobody was promoted',
+        )
+        expect(await world.isPrimary('h1')).toBe(false)
+        expect(await approved('etcd-resume-patroni', { primary: 'h1' })).toContain(
+          'primary h1, timeline 3 now',
+        )
+        expect(await world.isPrimary('h1')).toBe(true)
+      },
+      timeoutMs,
+    )
+  },
+)
