@@ -43,7 +43,7 @@ const lacksLeases = (backup: Inputs): boolean =>
 test.each(['3.4', '3.5', '3.6', '3.7'] as const)(
   'etcd %s: restored leases cannot be renewed, and end on time',
   async (version) => {
-    await start({ version })
+    await start({ version, etcdSettings: { ETCD_LOGGER: 'zap' } })
     await etcd.put('plain').value('kept')
     expect(lacksLeases(await backUp())).toBe(true)
     const old = [await lease(3600, '/registry/events/a'), await lease(45, '/locks/a')]

@@ -5,10 +5,11 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
-import { distinctServers, type Hold, isHeld, readHolds } from '../patroni/hold.ts'
+import { distinctServers, type Hold, isHeld, readHolds, noteKey } from '../patroni/hold.ts'
 import { releaseHold } from '../patroni/release.ts'
 import { type PatroniCluster, patroniName, primaryOf, primaryText, readPatroni } from '../patroni/state.ts'
 import { type DeclaredServer, readDeclared } from './patroni-servers.ts'
+import { writeAll } from '../leases/rewrite.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The restored etcd cluster'),
@@ -43,8 +44,9 @@ const primaryRegistered: Precondition<Input> = {
     if (asked.scope + asked.primary === '') return yes
     const { keyspace, all, holds } = await findHolds(asked, context)
     const [hold] = holds
-    if (!hold && context.isRepeated) return yes
-    if (all.length === 0) return no('No Patroni cluster is on hold. Use patronictl to change the primary.')
+    if (!hold?.isActive && context.isRepeated) return yes
+    if (!all.some(({ isActive }) => isActive))
+      return no('No Patroni cluster is on hold. Use patronictl to change the primary.')
     if (!hold || holds.length > 1) return no(`Set scope to one of these: ${all.map(patroniName).join(', ')}.`)
     const names = (await readPatroni(keyspace, hold.prefix, 0))?.servers.map(({ name }) => name) ?? []
     return asked.primary === '' || names.includes(asked.primary)
@@ -83,6 +85,10 @@ export const patroniResume = defineAction({
       return { hold, ...(await releaseHold({ context, keyspace, hold, expected, primary: asked.primary })) }
     }
     const ends = await waitForAll(holds.map(release))
+    await writeAll(
+      keyspace,
+      ends.flatMap((end) => (isHeld(end.cluster) ? [] : { key: noteKey(end.hold.prefix) })),
+    )
     return {
       outcomes: ends.map(
         ({ hold, cluster: now }) =>

@@ -14,6 +14,6 @@ export async function observePatroni(scope: ClusterScope) {
     scopes: running.map(patroniName),
     servers: running.flatMap(({ servers }) => servers.map(({ name }) => name)),
     declared: scope.cluster.after.patroni?.length ?? 0,
-    held: holds && 'value' in holds ? holds.value.map(patroniName) : [],
+    held: holds && 'value' in holds ? holds.value.filter(({ isActive }) => isActive).map(patroniName) : [],
   }
 }

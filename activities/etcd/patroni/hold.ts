@@ -22,20 +22,20 @@ const note = z.object({
   before: z.string(),
 })
 
-export type Hold = z.output<typeof note> & { readonly prefix: string }
+export type Hold = z.output<typeof note> & { readonly prefix: string; readonly isActive: boolean }
 
 export const isHeld = ({ leader }: PatroniCluster): boolean => leader?.value.toString() === holder
 
-const noteKey = (prefix: string): Buffer => Buffer.from(notes + prefix)
+export const noteKey = (prefix: string): Buffer => Buffer.from(notes + prefix)
 
-/** Returns the Patroni clusters that are on hold. */
+/** Returns the holds. One that has ended is included until its outcome has been reported. */
 export async function readHolds(keyspace: Keyspace): Promise<Hold[]> {
   const holds: Hold[] = []
   for (const { key } of await collect(keyspace.list(rangeOf(noteKey('/')), 0))) {
     const prefix = key.toString().slice(notes.length)
     const [stored, cluster] = await Promise.all([keyspace.get(key, 0), readPatroni(keyspace, prefix, 0)])
     const noted = note.safeParse(objectIn(stored)).data
-    if (noted && cluster && isHeld(cluster)) holds.push({ ...noted, prefix })
+    if (noted && cluster) holds.push({ ...noted, prefix, isActive: isHeld(cluster) })
   }
   return holds
 }
@@ -112,5 +112,5 @@ export function releaseWrites(
   }
   const pause = pauseWrite(cluster, staysPaused)
   // Patroni's cache applies these one by one. A primary without the lock must be paused, and a replica with it must not.
-  return [...(server.isPrimary ? [lock, pause] : [pause, lock]), { key: noteKey(prefix) }]
+  return server.isPrimary ? [lock, pause] : [pause, lock]
 }

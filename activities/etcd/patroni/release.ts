@@ -26,24 +26,25 @@ export async function releaseHold(releasing: Releasing) {
   const chosen = await awaitChoice(releasing)
   let { cluster } = chosen
   if ('why' in chosen) {
-    if (!cluster.isPaused && isHeld(cluster)) await keyspace.write([pauseWrite(cluster, true)])
+    if (!cluster.isPaused) await keyspace.write([pauseWrite(cluster, true)])
     return { cluster, why: `Nobody was promoted. ${chosen.why} ${positionsText(cluster.servers)}`.trim() }
   }
   const { server } = chosen
-  await keyspace.write(releaseWrites(cluster, server, hold.wasPaused && server.isPrimary))
-  context.progress({ text: `${patroniName(hold)}: waiting for ${server.name} to be the primary` })
+  if (server) await keyspace.write(releaseWrites(cluster, server, hold.wasPaused && server.isPrimary))
+  context.progress({ text: `${patroniName(hold)}: waiting for the primary` })
   for (const endMs = Date.now() + patienceMs; Date.now() < endMs; await pause(releasing)) {
     cluster = await readAgain(releasing)
     if (primaryOf(cluster)?.timeline) return { cluster, why: '' }
   }
   return {
     cluster,
-    why: `${server.name} was given the leader lock, but has not become the primary. See its log.`,
+    why: "The leader lock was released, but no server has become the primary. See Patroni's log.",
   }
 }
 
+/** There is no `server` if an earlier attempt or an operator has already ended the hold. */
 type Chosen = { readonly cluster: PatroniCluster } & (
-  { readonly server: PatroniServer } | { readonly why: string }
+  { readonly server?: PatroniServer } | { readonly why: string }
 )
 
 async function awaitChoice(releasing: Releasing): Promise<Chosen> {
@@ -52,7 +53,7 @@ async function awaitChoice(releasing: Releasing): Promise<Chosen> {
   for (let last = { positions: '', sinceMs: beganMs }; ; await pause(releasing)) {
     const cluster = await readAgain(releasing)
     const { servers, ttl, loopSeconds } = cluster
-    if (!isHeld(cluster)) return { cluster, why: 'Someone else has changed the leader lock.' }
+    if (!isHeld(cluster)) return { cluster }
     const named = servers.find(({ name }) => name === primary)
     if (named) return { cluster, server: named }
     const [expected, positions] = [releasing.expected(cluster), positionsText(servers)]

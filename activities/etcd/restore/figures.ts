@@ -14,9 +14,15 @@ import { replacedLeases, noneReplaced } from './replace-leases.ts'
 export const recoveryQuestion = z.strictObject({
   cluster: recoveryRequest.cluster,
   choice: recoveryChoice.describe('The output of recover.choose or recover.survivor'),
-  plan: fieldsFrom(placement, 'hosts', 'outlook', 'snapshotUnknown', 'endpointsBefore', 'endpoints').describe(
-    'The output of recover.plan',
-  ),
+  plan: fieldsFrom(
+    placement,
+    'hosts',
+    'outlook',
+    'snapshotUnknown',
+    'endpointsBefore',
+    'endpoints',
+    'hasPatroni',
+  ).describe('The output of recover.plan'),
   sent: distributed
     .optional()
     .describe('The output of snapshot.distribute, once the snapshot is on the hosts'),

@@ -10,7 +10,7 @@ const onHold =
 
 /** Says what a restore does to locks. Until the data has been read, the figures are those of the latest backup. */
 export function consequencesForLeases(
-  { choice, replaced, sent }: RecoveryQuestion,
+  { choice, plan, replaced, sent }: RecoveryQuestion,
   { mayLoseWrites, replacesLeases }: RecoveryFigures,
 ): FoundConsequence[] {
   const isRead = replaced.beganAt !== ''
@@ -43,9 +43,19 @@ export function consequencesForLeases(
         'Patroni can promote a stale server.',
       ),
     ]
+  const absent = consequence(
+    'warning',
+    'patroni-absent',
+    plan.hasPatroni &&
+      census !== undefined &&
+      patroni === '' &&
+      'The inventory declares Patroni, but its keys were not found in this data, so the run cannot put it on hold. Stop Patroni on every server except the last primary before you approve.',
+    "Patroni's keys are missing; stop its replicas.",
+  )
   if (isRead && census?.keys === 0 && patroni === '')
-    return consequence('note', 'no-leases', 'The data has no leased keys.')
+    return [...absent, ...consequence('note', 'no-leases', 'The data has no leased keys.')]
   return [
+    ...absent,
     ...consequence(
       'effect',
       'patroni-held',

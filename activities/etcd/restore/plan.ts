@@ -42,6 +42,7 @@ export const placement = z.strictObject({
   hosts: z.array(z.string()).describe('The hosts of these members'),
   endpointsBefore: z.array(z.string()).default([]).describe("The old members' client URLs"),
   endpoints: z.array(z.string()).default([]).describe("The restored members' client URLs"),
+  hasPatroni: z.boolean().default(false).describe('True if the inventory declares Patroni'),
   saved: savedSettings
     .default(noSavedSettings)
     .describe('The settings in the backup, if no host has a configuration to copy'),
@@ -163,6 +164,7 @@ export const recoverPlan = defineAction({
         listed,
         seats.length > 0 ? seats.map(({ host }) => host) : Object.values(listed.members),
       ),
+      hasPatroni: (listed.after.patroni ?? []).length > 0,
       initialCluster: initialClusterText(Object.fromEntries(peers)),
       token: restoreToken(context),
       at: Object.fromEntries(

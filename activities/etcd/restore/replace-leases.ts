@@ -13,7 +13,7 @@ import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { findBandwidth } from '../backup/bandwidth.ts'
 import { loginReadable } from '../backup/etcdctl-access.ts'
 import { hostFiles } from '../backup/files.ts'
-import { EtcdError } from '../client/errors.ts'
+import { EtcdError, failureOf } from '../client/errors.ts'
 import { askScript } from '../host/ask.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 import { leaseCensus } from '../leases/census.ts'
@@ -150,10 +150,13 @@ function edit(asked: Input, context: ActionContext, leastSeconds: number): Promi
   })
 }
 
-function readData({ endpoint, startedMs }: ScratchEtcd, context: ActionContext, revision: number) {
+async function readData({ endpoint, startedMs }: ScratchEtcd, context: ActionContext, revision: number) {
   context.progress({ text: 'finding the leased keys' })
   // etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
-  return readLeasedData(endpoint.keyspace(context.signal), Math.max(1, revision), startedMs)
+  const [keyspace, first] = [endpoint.keyspace(context.signal), Math.max(1, revision)]
+  // etcdutl reports the last stored revision, which is too low if a compaction has removed a final deletion.
+  const isCompacted = (await failureOf(keyspace.get(Buffer.from([0]), first)))?.code === 'compacted'
+  return readLeasedData(keyspace, isCompacted ? (await keyspace.now()).revision : first, startedMs)
 }
 
 /** A database that has grown by more than this is defragmented, so that it still fits its quota. */
