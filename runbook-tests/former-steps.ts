@@ -63,6 +63,7 @@ const renamed: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 /** Actions that library runbooks have gained since the last release. */
 const added = new Set([
   'etcd.clients',
+  'etcd.maintenance.estimate',
   'leases.replace',
   'patroni.hosts',
   'patroni.inspect',

@@ -32,6 +32,7 @@ const memberValue = z.object({
   version: text,
   timeline: positive(0),
   xlog_location: positive(0),
+  replication_state: text,
   receive_lsn: positive(0),
 })
 const tagsValue = z.object({ nofailover: flag, failover_priority: z.coerce.number().catch(1) })
@@ -57,7 +58,8 @@ function serverOf(name: string, stored: StoredKey) {
     timeline: reported.timeline,
     /** The end of its WAL; 0 if unknown. */
     position: reported.xlog_location,
-    hasReplicated: reported.receive_lsn > 0,
+    /** Only Patroni 4.1 and later report `receive_lsn`. */
+    hasReplicated: reported.receive_lsn > 0 || reported.replication_state === 'streaming',
     /** 0 or less if it must never be promoted. */
     priority: tags.nofailover ? 0 : tags.failover_priority,
   }
