@@ -76,13 +76,13 @@ async function main(options) {
   return report(campaign, parts, options.only === undefined ? parts : chosen)
 }
 
-/** Returns the test files in test/campaign, plus any others that sample or make random choices. */
+/** Returns the test files in test/campaign, plus any others that sample, make random choices or check more here. */
 function partsOf() {
   return testFiles()
     .filter(
       (path) =>
         tierOf(path) === 'campaign' ||
-        /from '\S*\/(breadth|properties)\.ts'/.test(readFileSync(join(root, path), 'utf8')),
+        /from '\S*\/(breadth|properties|undisturbed)\.ts'/.test(readFileSync(join(root, path), 'utf8')),
     )
     .toSorted(
       (left, right) => right.includes('campaign') - left.includes('campaign') || (left < right ? -1 : 1),

@@ -4,9 +4,10 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { catalogue } from '../../activities/catalogue.ts'
 import { compileRunbook } from '../../dsl/compile/compile.ts'
 import type { Step } from '../../dsl/program/program.ts'
+import { whileInUse } from '../application/undisturbed.ts'
 import { inCampaign } from '../support/breadth.ts'
 import { expectEachCommandOnce, killWorkerAt } from '../support/kills.ts'
-import { leaderNow, startWorld, whileWriting, whoIsWhere, type World } from '../support/world.ts'
+import { leaderNow, startWorld, whoIsWhere, type World } from '../support/world.ts'
 
 /**
  * The steps at which the worker is killed: every step that makes changes, loading the runbook, and one read-only step.
@@ -31,7 +32,7 @@ describe('a move of the leader while a client writes, with kill -9 of the worker
     // Only moving the leader runs every step.
     const member = await leaderNow(world)
     const { free } = whoIsWhere(world)
-    const { result, lost } = await whileWriting(world, async () => {
+    const { result, lost } = await whileInUse(world, async () => {
       const run = await world.start({ cluster: 'demo', member, to: free.name, stable: '500ms' })
       for (const step of each) await killWorkerAt(world, run, step)
       return { run, ...(await run.result()) }

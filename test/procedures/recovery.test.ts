@@ -2,7 +2,9 @@ import { rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
-import { fill } from '../../lab/writer.ts'
+import { fill, type Writer } from '../../lab/writer.ts'
+import { type Application, withApplication } from '../application/application.ts'
+import { noViolations, violationsIn, watchRestarts } from '../application/checks.ts'
 import { sampled } from '../support/breadth.ts'
 import { expectEachCommandOnce, killWorkerAt } from '../support/kills.ts'
 import { untilSound } from '../support/membership.ts'
@@ -32,11 +34,13 @@ describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (ver
     'the cluster comes back after loss %i of all data, although the worker is killed, and only the stated writes are lost',
     async () => {
       let mustBeLost: readonly number[] = []
-      const writer = await writingThroughout(world, async (client) => {
+      const loseAndRecover = async (client: Writer, application: Application) => {
         await moreWrites(client)
         const sound = await backup()
         const truncated = await backup()
         truncateSync(textOf(truncated['path']), 5000)
+        // The backup now names a former holder of the lock.
+        await application.passLock()
         const hosts = Object.values(world.lab.members)
         for (const host of hosts) await world.lab.kill(host)
         for (const host of hosts)
@@ -59,7 +63,13 @@ describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (ver
           problems: [],
         })
         await expectEachCommandOnce(world, recovering)
-      })
+      }
+      // The last holder's lease outlasts the test, so no other contender may get the lock.
+      const { result: writer, history } = await withApplication(world, { ttlSeconds: 3600 }, (application) =>
+        writingThroughout(world, (client) => loseAndRecover(client, application)),
+      )
+      expect(violationsIn(history)).toEqual(noViolations)
+      expect(watchRestarts(history)).toEqual(world.endpoints.map(() => 1))
       expect(mustBeLost.length).toBeGreaterThan(0)
       expect(await lostRevisions(world, writer)).toEqual(mustBeLost)
       await untilSound(world, 3)

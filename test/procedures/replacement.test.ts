@@ -2,18 +2,11 @@ import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { z } from 'zod'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
+import { whileInUse } from '../application/undisturbed.ts'
 import { campaignTest, inCampaign } from '../support/breadth.ts'
 import { expectEachCommandOnce, killWorkerAt } from '../support/kills.ts'
 import { untilSound } from '../support/membership.ts'
-import {
-  type Inputs,
-  leaderNow,
-  startRun,
-  startWorld,
-  whileWriting,
-  whoIsWhere,
-  type World,
-} from '../support/world.ts'
+import { type Inputs, leaderNow, startRun, startWorld, whoIsWhere, type World } from '../support/world.ts'
 
 /** etcd-replace-member on the process lab while a client writes. */
 
@@ -29,7 +22,7 @@ describe.each<[EtcdMinor]>([['3.6']])('etcd %s', (version) => {
 
   test('a dead member is fenced and removed, and a learner takes its place and is promoted, although the worker is killed', async () => {
     await world.lab.kill('h2')
-    const { result, lost, acknowledged } = await whileWriting(world, async () => {
+    const { result, lost, acknowledged } = await whileInUse(world, async () => {
       const run = await replace({ member: 'etcd-2', to: 'h4' })
       await killWorkerAt(world, run, 'added/start')
       return { run, ...(await run.result()) }
@@ -55,7 +48,7 @@ describe.each<[EtcdMinor]>([['3.6']])('etcd %s', (version) => {
   campaignTest('a healthy leader is removed only after the new member votes', async () => {
     const leader = await leaderNow(world)
     const from = whoIsWhere(world).hosts[leader]
-    const { result, lost, figures } = await whileWriting(world, async () => {
+    const { result, lost, figures } = await whileInUse(world, async () => {
       const run = await replace({ member: leader, to: 'h5', name: 'etcd-9' })
       return run.result()
     })

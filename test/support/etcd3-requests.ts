@@ -28,14 +28,22 @@ export function writeKey(url: string, key: string, value: string): Promise<numbe
  * Creates a client for a single endpoint, because `etcd3` picks one at random for each call when given several. Sets
  * a timeout and disables the retries of `etcd3`, which would also repeat writes.
  */
-async function withClient<Value>(url: string, timeoutMs: number, use: (client: Etcd3) => Promise<Value>) {
-  const client = new Etcd3({
+export function openEtcd3(url: string, timeoutMs: number): Etcd3 {
+  return new Etcd3({
     hosts: url,
     dialTimeout: timeoutMs,
     defaultCallOptions: () => ({ deadline: Date.now() + timeoutMs }),
-    grpcOptions: { 'grpc.enable_http_proxy': 0, 'grpc.enable_retries': 0 },
+    grpcOptions: {
+      'grpc.enable_http_proxy': 0,
+      'grpc.enable_retries': 0,
+      'grpc.max_reconnect_backoff_ms': 1000,
+    },
     faultHandling: { global: once, host: () => once },
   })
+}
+
+async function withClient<Value>(url: string, timeoutMs: number, use: (client: Etcd3) => Promise<Value>) {
+  const client = openEtcd3(url, timeoutMs)
   try {
     return await use(client)
   } finally {
