@@ -38,6 +38,20 @@ tests:
       changes: [etcd.defragment: { member: etcd-3 }, etcd.defragment, etcd.leader.move, etcd.defragment]
       outputs: { left: [], compactedTo: 0, backup: '', backupHost: '' }
 
+  - name: a pause that may outlast a lease is announced before the first member
+    given: { etcd.maintenance.estimate: { forecast: [{ kind: warning, text: Too long. }] } }
+    expect: { notices: [Too long.], includes: [latest, etcd.defragment, etcd.defragment] }
+
+  - name: no warning is sent if compaction has shortened the pause enough
+    given: { pause: { forecast: [{ kind: warning, text: Too long. }] } }
+    expect: { includes: [latest], notices: [] }
+
+  - name: no warning is sent if no member is defragmented
+    given:
+      etcd.maintenance.estimate: { forecast: [{ kind: warning, text: Too long. }] }
+      etcd.maintenance.plan: { members: [] }
+    expect: { never: [latest], notices: [] }
+
   - name: a full cluster takes writes again
     given:
       etcd.inspect: { alarms: [NOSPACE on etcd-1] }

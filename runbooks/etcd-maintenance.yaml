@@ -9,7 +9,8 @@ description: |
   and transfers leadership first. The run also fixes a full database, which raises the NOSPACE alarm and rejects writes.
   The run clears that alarm once every database is well below its quota, then tests a write through every member. A
   CORRUPT alarm normally stops the run. If the alarm refers to a removed member and all remaining members have the same
-  data, the run clears the alarm instead. After compaction, old revisions exist only in the backup.
+  data, the run clears the alarm instead. After compaction, old revisions exist only in the backup. The plan
+  estimates each member's pause. If a pause may outlast a lease, the plan warns, and the run notifies and continues.
 inputs:
   cluster: { type: cluster, description: The cluster to maintain }
   compact: { type: boolean, default: true, description: Compact first. Not needed if compaction is automatic }
@@ -57,6 +58,8 @@ steps:
         else: >-
           Fix the problems of ${{ inputs.cluster }} first (etcd-inspect shows how):
           ${{ steps.before.problems.join(' ') }}
+  - id: pause
+    uses: etcd.maintenance.estimate
   - set:
       backup: ''
       backupHost: ''
@@ -74,8 +77,8 @@ steps:
         - kind: problem
           text: ${{ inputs.cluster }} has ${{ steps.before.voters }} voting member(s) and cannot tolerate losing any.
         - { kind: change, text: 'defragment its databases (up to ${{ asBytes(steps.before.dbSizeBytes) }}).' }
-        - kind: effect
-          text: It may be unavailable meanwhile, for seconds per gigabyte or a minute on a slow disk.
+        - { kind: effect, text: It may be unavailable meanwhile. }
+        - ${{ steps.pause.forecast }}
   - id: safety
     if: inputs.backup
     steps:
@@ -101,6 +104,20 @@ steps:
     uses: etcd.maintenance.plan
     with:
       atLeastBytes: ${{ inputs.atLeast }}
+  - name: compare the pauses with the leases again # Compaction may have shortened the pauses.
+    if: >-
+      steps.pause.forecast.exists(c, c.kind == "warning") &&
+      steps.plan.members.exists(m, m.worth || inputs.members == "all")
+    steps:
+      - id: latest
+        uses: etcd.maintenance.estimate
+      - id: warned
+        name: warn that a pause may outlast a lease
+        if: steps.latest.forecast.exists(c, c.kind == "warning")
+        notify:
+          message: >-
+            WARNING for ${{ inputs.cluster }}:
+            ${{ steps.latest.forecast.map(c, c.kind == "warning", c.text).join(' ') }}
   - id: members
     forEach: steps.plan.members.filter(m, m.worth || inputs.members == "all")
     as: member

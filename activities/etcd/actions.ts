@@ -31,6 +31,7 @@ import { leftoversList, leftoversRemove } from './leftovers/actions.ts'
 import { compact } from './maintenance/compact.ts'
 import { defragment } from './maintenance/defragment.ts'
 import { alarmDisarm } from './maintenance/disarm.ts'
+import { maintenanceEstimate } from './maintenance/estimate.ts'
 import { maintenancePlan } from './maintenance/plan.ts'
 import { destinationCheck } from './members/destination.ts'
 import { downgrade } from './members/downgrade.ts'
@@ -147,6 +148,7 @@ export const etcdActions: readonly Action[] = [
   probeWrite,
   survey,
   maintenancePlan,
+  maintenanceEstimate,
   compact,
   defragment,
   alarmDisarm,

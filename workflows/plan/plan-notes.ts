@@ -5,7 +5,9 @@ import {
   sameModel,
   standingOf,
 } from '../../dsl/inventory/cluster-model.ts'
-import { defined } from '../../dsl/util/json.ts'
+import { consequencesIn } from '../../dsl/program/consequence.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
+import { defined, type Json } from '../../dsl/util/json.ts'
 import type { PlannedMembership, Plan, PlannedStep, Preview } from '../contract/plan.ts'
 import type { EndedSteps, UpcomingChange } from '../contract/preflight.ts'
 
@@ -14,7 +16,7 @@ export class PlanNotes {
   readonly steps: PlannedStep[] = []
   readonly approvals: Plan['approvals'][number][] = []
   readonly noReturn: Plan['noReturn'][number][] = []
-  /** The warnings among the consequences of `approve` steps, including the steps that will not ask. */
+  /** The warnings of forecasts and of `approve` steps, including the steps that will not ask. */
   readonly warnings = new Set<string>()
   readonly changes: UpcomingChange[] = []
   /** The outputs of the steps before the first change. */
@@ -61,6 +63,14 @@ export class PlanNotes {
   /** Adds a sentence about something that cannot be known until the run. */
   leaveOpen(sentence: string): void {
     this.#open.add(sentence)
+  }
+
+  /** Adds the `forecast` output of a read, if it is a list of consequences. */
+  addForecast(forecast: Json): void {
+    for (const { kind, text } of orElse(() => consequencesIn(forecast)) ?? []) {
+      if (kind === 'warning') this.warnings.add(text)
+      else this.leaveOpen(text)
+    }
   }
 
   dependsOnEarlier(summary: string): void {

@@ -16,7 +16,7 @@ import {
 } from './plan-knowledge.ts'
 import type { PlanContext, PlanLines } from './plan-lines.ts'
 import { problemsText, renderText } from '../interpreter/summary.ts'
-import { type Json, recordOf, type Values } from '../../dsl/util/json.ts'
+import { isJsonMap, type Json, recordOf, type Values } from '../../dsl/util/json.ts'
 
 type Answer = { readonly output: Json } | { readonly failure: StepFailure }
 
@@ -47,6 +47,7 @@ export class PlanSteps {
         with: input.value,
       })
     const { lost, unreachable } = recordOf(answer.output)
+    if (isJsonMap(answer.output)) this.#lines.notes.addForecast(answer.output['forecast'] ?? [])
     const { recovery } = this.#lines.start.program.actions[step.uses] ?? {}
     if (recovery === 'survey' && lost === true)
       this.#lines.unreachable = [unreachable ?? []].flat().map(String)

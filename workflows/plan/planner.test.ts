@@ -464,6 +464,17 @@ describe('a plan says', () => {
     expect([approvals, warnings]).toEqual([[], ['Writes will stop.']])
   })
 
+  test('the forecast of a read, unless that output is something else', async () => {
+    const forecast = [
+      { kind: 'effect', text: 'About 9s.' },
+      { kind: 'warning', text: 'Too long.' },
+    ]
+    const { open, warnings } = await play(program('forecast', [uses('a', 'look'), uses('b', 'look.more')]), {
+      looks: { look: { forecast }, 'look.more': { forecast: 'rain' } },
+    })
+    expect([open, warnings]).toEqual([['About 9s.'], ['Too long.']])
+  })
+
   test('how the membership changes, and the lowest margin', async () => {
     const down = {
       ...model,

@@ -45,6 +45,16 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))(
       expect(members.at(-1)).toMatchObject({ isLeader: true })
     })
 
+    test('the pause of each member is compared with the live leases', async () => {
+      const { address, clientPort } = lab.lab.host('h1')
+      const estimate = () => lab.act('etcd.maintenance.estimate')
+      expect((await estimate())['forecast']).toContainEqual(expect.objectContaining({ code: 'no-leases' }))
+      await lab.lab.run('h1', 'etcdctl', [`--endpoints=${address}:${clientPort}`, 'lease', 'grant', '3600'])
+      const { members, forecast } = await estimate()
+      expect(members.filter(({ pauseMs }: { pauseMs: number }) => pauseMs > 0)).toHaveLength(3)
+      expect(forecast).toContainEqual(expect.objectContaining({ code: 'pause-within-lease' }))
+    })
+
     test('compaction does nothing without old revisions, and refuses future ones', async () => {
       await put('k', 10)
       expect(await lab.act('etcd.compact', { keep: 1000 })).toMatchObject({ revision: 0, compacted: false })
