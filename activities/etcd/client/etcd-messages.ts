@@ -34,6 +34,9 @@ export const etcdMessages = [
   ['invalid auth token', 'tokenInvalid'],
   ['revision of auth store is old', 'tokenInvalid'],
   ['authentication failed', 'wrongPassword'],
+  // `IsAdminPermitted` in auth/store.go, if the name in a client certificate is not a user.
+  ['auth: user not found', 'permissionDenied'],
+  ['user name not found', 'permissionDenied'],
   // The client itself: stream-decoder.ts of @grpc/grpc-js.
   ['Received message larger than max', 'answerTooLarge'],
   // The server log: rafthttp, membership/cluster.go, and go.etcd.io/raft.
