@@ -6,9 +6,10 @@
 #   run   the run key
 
 . ../../host/files/undo-functions.sh
+. ./package-functions.sh
 . ./replace-function.sh
 
-bin=$1 mark=quorate-$2
+bin=$(real_bin "$1") mark=quorate-$2
 
 set -- "$bin" "$bin/etcd" "$bin/etcdctl" "$bin/etcdutl"
 for one; do
@@ -21,11 +22,12 @@ for one; do
   esac || damaged_copy "$one.$mark" "$one"
 done
 for one; do
+  if [ -e "$one.$mark.none" ]; then
+    { [ ! -L "$one" ] || remove_entry "$one"; } && end_diversion "$one" && remove_entry "$one.$mark.none" || exit 1
+  fi
   [ -e "$one.$mark" ] || [ -L "$one.$mark" ] || continue
   # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
   if [ ! -L "$one" ] && [ ! -L "$one.$mark" ] && [ "$one" -ef "$one.$mark" ]; then remove_entry "$one.$mark"
   else replace "$one.$mark" "$one"; fi || { echo "could not restore $one" >&2; exit 1; }
-  if [ ! -L "$one" ] && dpkg-divert --truename "$one" 2>/dev/null | grep -q quorate-packaged; then
-    dpkg-divert --quiet --no-rename --remove "$one" && flush_entry /var/lib/dpkg/diversions || exit 1
-  fi
+  [ -L "$one" ] || end_diversion "$one" || exit 1
 done

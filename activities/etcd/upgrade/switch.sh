@@ -7,18 +7,20 @@
 #   run       the run key
 #
 # The previous symlink or binary is saved as `PATH.quorate-RUN`. A retry does not overwrite that copy. A binary
-# is saved as a hard link where possible, so that nothing large is written while the member is down.
+# is saved as a hard link where possible, so that nothing large is written while the member is down. The marker
+# `PATH.quorate-RUN.none` records that a binary did not exist.
 
 . ./label-function.sh
+. ./package-functions.sh
 . ./replace-function.sh
 
-bin=$1 version=$2 run=$3
+bin=$(real_bin "$1") version=$2 run=$3
 
 mark=quorate-$run
 
 # `point PATH TARGET` replaces PATH with a symlink to TARGET.
 point() {
-  if [ ! -e "$1.$mark" ] && [ ! -L "$1.$mark" ] && { [ -e "$1" ] || [ -L "$1" ]; }; then
+  if [ ! -e "$1.$mark.none" ] && [ ! -e "$1.$mark" ] && [ ! -L "$1.$mark" ] && { [ -e "$1" ] || [ -L "$1" ]; }; then
     rm -f "$1.$mark.half"
     { [ ! -L "$1" ] && ln "$1" "$1.$mark.half" 2>/dev/null; } || cp -Pp "$1" "$1.$mark.half" || return 1
     flush_entry "$1.$mark.half" && rename_entry "$1.$mark.half" "$1.$mark" || return 1
@@ -33,12 +35,9 @@ if [ -L "$bin" ] || [ ! -e "$bin" ]; then
 else
   for program in etcd etcdctl etcdutl; do
     [ -e "$version/$program" ] || continue
-    # A Debian package update would replace the symlink, possibly with a version that cannot read the data.
-    if [ ! -L "$bin/$program" ] && dpkg-query --search "$bin/$program" >/dev/null 2>&1 &&
-      [ "$(dpkg-divert --truename "$bin/$program")" = "$bin/$program" ]; then
-      dpkg-divert --quiet --local --no-rename --divert "$bin/$program.quorate-packaged" --add "$bin/$program" || exit 1
-      flush_entry /var/lib/dpkg/diversions || exit 1
-    fi
+    [ -e "$bin/$program" ] || [ -L "$bin/$program" ] || make_marker "$bin/$program.$mark.none" || exit 1
+    # A link that does not point to a staged version belongs to someone else, and so does its protection.
+    case $(readlink "$bin/$program") in '' | "${version%/*}"/*) divert "$bin/$program" || exit 1 ;; esac
     point "$bin/$program" "$version/$program" || { echo "could not replace $bin/$program" >&2; exit 1; }
   done
 fi

@@ -19,7 +19,7 @@ import { fullVersion } from './stage.ts'
 export const binarySwitch = defineAction({
   name: 'etcd.binary.switch',
   title: 'switch the etcd binaries to a version',
-  doc: "Switches a host's binDir to a staged version. If binDir is a symlink, it is pointed at VERSIONSDIR/VERSION. Otherwise, each binary in binDir is replaced with a symlink to the staged binary. For a static pod, the image in the manifest is updated. Binaries owned by a Debian package are diverted so that package updates leave the symlinks alone. Saves the previous symlinks or binaries for etcd.binary.restore. A running etcd is not affected; the new version takes effect on the next start.",
+  doc: "Switches a host's binDir to a staged version. If binDir is a symlink, it is pointed at VERSIONSDIR/VERSION. Otherwise, each binary in binDir is replaced with a symlink to the staged binary. For a static pod, the image in the manifest is updated. On Debian, binaries in /usr/bin or /usr/sbin, or owned by a package, are diverted so that installing or updating a package leaves the symlinks alone. Saves the previous symlinks or binaries for etcd.binary.restore. A running etcd is not affected; the new version takes effect on the next start.",
   effect: 'change',
   needs: ['host', 'process'],
   subject: ['host', 'version'],
