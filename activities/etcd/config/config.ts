@@ -13,6 +13,7 @@ import {
 import { shellScript } from '../../common/shell-script.ts'
 import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
 import { readOutput } from '../host/ask.ts'
+import { createLogFiles } from './log-files.ts'
 import { savedSettings } from './saved-settings.ts'
 
 const written = z.strictObject({
@@ -28,7 +29,7 @@ const settings = z
 export const configWrite = defineAction({
   name: 'etcd.config.write',
   title: "write etcd's configuration",
-  doc: "Writes a member's configuration on a host, in the format specified in the inventory: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file. If the host has no file, starts from the file on the `from` host and copies that file's mode and owner. Sets the name, the URLs, the initial cluster, and the data and WAL directories as etcd sees them on that host. URLs keep their schemes and any additional ports. The peer URLs are taken from the member's entry in the initial cluster. Settings that must match on all members are copied from the `from` host. For a static pod on a host with no etcd certificates, generates the certificates with kubeadm on another member's host. Preserves certificates, the token, all other settings and comments. Saves a copy of the previous file for etcd.config.restore.",
+  doc: "Writes a member's configuration on a host, in the format specified in the inventory: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file. If the host has no file, starts from the file on the `from` host and copies that file's mode and owner. Sets the name, the URLs, the initial cluster, and the data and WAL directories as etcd sees them on that host. URLs keep their schemes and any additional ports. The peer URLs are taken from the member's entry in the initial cluster. Settings that must match on all members are copied from the `from` host. For a static pod on a host with no etcd certificates, generates the certificates with kubeadm on another member's host. Outside a container, creates the missing files of log-outputs for etcd's user. Preserves certificates, the token, all other settings and comments. Saves a copy of the previous file for etcd.config.restore.",
   effect: 'change',
   needs: ['host', 'process'],
   names: { member: 'anyMember', from: 'host' },
@@ -66,7 +67,9 @@ export const configWrite = defineAction({
     const template =
       before === undefined && host.layout.config.format !== 'manifest' && !asked.saved?.host && asked.from
     const rights = template ? await readRights(etcdHost({ ...asked, host: template }, context)) : ''
-    return write(host, text, before, rights)
+    const result = await write(host, text, before, rights)
+    await createLogFiles(host, settingsIn(format, text))
+    return result
   },
 })
 

@@ -15,6 +15,10 @@ export const tlsPaths: readonly string[] = [...sideFiles, 'client-crl-file', ...
 
 export const isTlsPath = (flag: string): boolean => tlsPaths.includes(flag)
 
+/** Returns the key files in a value of `auth-token`. Source: etcd, `jwtOptions.Parse` in server/auth/options.go. */
+export const tokenKeysIn = (value: string): readonly string[] =>
+  value.match(/(?<=,(?:pub|priv)-key=)[^,]+/g) ?? []
+
 const tlsSettings = [
   ...tlsPaths,
   'client-cert-auth',

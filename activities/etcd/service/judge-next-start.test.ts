@@ -70,6 +70,7 @@ function judged({ file = '', dropIn = '', more, runsWith = [], changes = {}, ...
     files: {
       tls: [],
       unwritable: '',
+      unwritableLog: '',
       dataBehind: '',
       notMounted: '',
       logDeleted: false,

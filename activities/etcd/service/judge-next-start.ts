@@ -182,8 +182,16 @@ function directories(seen: NextStart): readonly StartFinding[] {
     ...elsewhere('data-dir', files.sameData, layout.dataDir),
     ...elsewhere('wal-dir', files.sameLog, layout.walDir ?? 'that the WAL is in the data directory'),
     ...unwritableData(seen),
+    ...(files.unwritableLog === '' ? [] : [unwritableLog(host, files.unwritableLog)]),
   ]
 }
+
+const unwritableLog = (host: string, path: string) =>
+  breaks(
+    'config',
+    `The etcd user on ${host} cannot write to the log file ${path} (log-outputs).`,
+    'Give that user write access to the file.',
+  )
 
 const logDeleted = (host: string) =>
   breaks(

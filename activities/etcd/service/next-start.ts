@@ -6,7 +6,8 @@ import { waitForAll } from '../../common/on-every-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { minorOf } from '../client/versions.ts'
 import { naming, readConfig } from '../config/config-file.ts'
-import { tlsPaths } from '../config/model-settings.ts'
+import { logFilesIn } from '../config/log-files.ts'
+import { tlsPaths, tokenKeysIn } from '../config/model-settings.ts'
 import { readMounts, pathOnHost } from '../config/mounts.ts'
 import { findRefusedSettings } from '../config/refused-settings.ts'
 import { withHostPaths } from '../config/static-pod.ts'
@@ -92,14 +93,17 @@ async function readNextStart({ remote: host, layout }: EtcdHost, planned: Planne
   // systemd creates /run/credentials at startup, and an ExecStartPre command can create any file.
   const madeAtStart = (path: string) =>
     path.startsWith('/run/') || (!running && sources.unit.has('ExecStartPre'))
+  // A new host may lack the other files that the settings of its member refer to.
+  const added = (flag: string) => (isNew && !isPod && !next.inContainer ? onHost(flag) : '')
   const tls = tlsPaths
     .map((flag) => ({ flag, path: onHost(flag) }))
+    .concat(tokenKeysIn(added('auth-token')).map((path) => ({ flag: 'auth-token', path })))
     .filter(({ path }) => pathsKnown && path.startsWith('/') && !madeAtStart(path))
   const asked = { tls, user: userOf(sources, next), dataDir: onHost('data-dir'), walDir: onHost('wal-dir') }
   const tried = known.filter(({ way }) => way !== 'file')
   const runsProgram = program !== undefined && program.version !== '' && !next.inContainer && tried.length > 0
   const [files, refused] = await Promise.all([
-    readStartFiles(host, layout, asked),
+    readStartFiles(host, layout, { ...asked, logFiles: logFilesIn(added('log-outputs')) }),
     runsProgram ? findRefusedSettings(host, program.path, tried) : [],
   ])
   const comparable = running !== undefined && !running.settings.has('config-file')

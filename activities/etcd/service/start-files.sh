@@ -1,11 +1,11 @@
 #!/bin/sh
 # Checks the files that etcd opens at startup, as the etcd user if the host allows it. Prints one line per finding, then
 # `file STATE` and the certificates for each file. start-files.ts parses the output.
-# Arguments: USER; DATA-DIRECTORY from the inventory and from the configuration; LOG-DIRECTORY from both; then each
-# FILE, followed by its CERTIFICATE if the file is a key, or "".
+# Arguments: USER; DATA-DIRECTORY from the inventory and from the configuration; LOG-DIRECTORY from both; the
+# comma-separated LOG-FILES; then each FILE, followed by its CERTIFICATE if the file is a key, or "".
 # Source: etcd 3.4 to 3.7, `bootstrapClusterWithWAL` (`IsDirWriteable`), and `TLSInfo.baseConfig` in pkg/transport.
 
-user=$1 data=$2 data_set=$3 log=$4 log_set=$5; shift 5
+user=$1 data=$2 data_set=$3 log=$4 log_set=$5 log_files=$6; shift 6
 . ../../host/inspect/not-mounted-function.sh
 
 # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
@@ -48,6 +48,13 @@ for path in "$data" "$log"; do
   may -x "$above/" && { [ ! -L "$path" ] || may -e "$path/"; } && continue
   echo "behind $(closed_above "$path")"
   break
+done
+printf '%s\n' "$log_files" | tr ',' '\n' | while IFS= read -r path; do
+  [ -n "$path" ] || continue
+  if [ -e "$path" ]; then may -w "$path"
+  # A run as root creates a missing file.
+  elif [ "$(id -u)" -eq 0 ]; then [ -z "$(closed_above "$path")" ]
+  else may -w "${path%/*}/"; fi || echo "unwritable-log $path"
 done
 # Without SSL_CERT_FILE, openssl 3 first parses all system CAs, which takes 80% of its run time.
 fits() {

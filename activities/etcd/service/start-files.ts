@@ -27,16 +27,17 @@ interface StartFilesRequest {
   /** The directories from the configuration, as host paths. */
   readonly dataDir: string
   readonly walDir: string
+  readonly logFiles: readonly string[]
 }
 
 /** Checks the files that etcd opens at startup, as the etcd user if the host allows it. */
 export async function readStartFiles(host: RemoteHost, layout: EtcdLayout, asked: StartFilesRequest) {
-  const { tls, user, dataDir, walDir } = asked
+  const { tls, user, dataDir, walDir, logFiles } = asked
   const certificateOf = (flag: string) =>
     tls.find((file) => flag.endsWith('key-file') && file.flag === flag.replace('key-file', 'cert-file'))
   const files = tls.flatMap(({ flag, path }) => [path, certificateOf(flag)?.path ?? ''])
   const log = layout.walDir ?? `${layout.dataDir}/member/wal`
-  const words = [user, layout.dataDir, dataDir, log, walDir, ...files]
+  const words = [user, layout.dataDir, dataDir, log, walDir, logFiles.join(','), ...files]
   const output = await readOutput(host, 'The etcd files', script, words)
   const [head = '', ...parts] = output.split(/^file /m)
   return {
@@ -47,6 +48,8 @@ export async function readStartFiles(host: RemoteHost, layout: EtcdLayout, asked
     }),
     /** The first path in the data that the etcd user cannot write to. Empty if there is none. */
     unwritable: /^unwritable (.*)$/m.exec(head)?.[1] ?? '',
+    /** The first log file that the etcd user cannot write to. Empty if there is none. */
+    unwritableLog: /^unwritable-log (.*)$/m.exec(head)?.[1] ?? '',
     /** The directory above the data that the etcd user cannot traverse. Empty if there is none. */
     dataBehind: /^behind (.*)$/m.exec(head)?.[1] ?? '',
     /** A mount point above the data that should be mounted but is not. Empty if there is none. */

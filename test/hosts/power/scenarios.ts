@@ -76,6 +76,16 @@ export const sample: Scenario = {
 
 export const scenarios: readonly Scenario[] = [
   {
+    name: 'a move of a member with a log file',
+    site: { spares: 1, tls: false },
+    scripts: ['etcd/config/create-logs'],
+    async play(runs) {
+      await runs.lab.writeFile('h4', '/etc/etcd/etcd.env', 'ETCD_LOG_OUTPUTS=/var/log/etcd/etcd.log\n')
+      await runs.lab.flush('h4')
+      await moveTo(runs, 'h4')
+    },
+  },
+  {
     name: 'moves to each service manager, behind HAProxy',
     site: { spares: 1, tls: false, extras: ['haproxy', 'docker', 'supervise', 'script'] },
     scripts: [
@@ -126,6 +136,7 @@ export const scenarios: readonly Scenario[] = [
       'etcd/reconfigure/restore-certificates',
       'etcd/reconfigure/try',
       'etcd/restore/throwaway-functions',
+      'etcd/upgrade/package-functions',
       'etcd/upgrade/place-version',
       'etcd/upgrade/replace-function',
       'etcd/upgrade/switch',
