@@ -40,6 +40,10 @@ export async function readHostFacts(host: RemoteHost, { dataDir, binDir }: EtcdL
   } as const
 }
 
+/** Returns the binaries that a host needs for an etcd version. Before 3.6, etcdctl can verify and restore snapshots. */
+export const binariesNeededBy = (version = ''): readonly ('etcd' | 'etcdctl' | 'etcdutl')[] =>
+  version === '' || /^3\.[0-5]\./.test(version) ? ['etcd', 'etcdctl'] : ['etcd', 'etcdctl', 'etcdutl']
+
 /** Returns the size on disk of the data in a directory, in bytes. */
 export async function readDiskUsage(host: RemoteHost, path: string): Promise<number> {
   const script = `${placeFunctions}ls "$1/." >/dev/null && data_kib "$1"`

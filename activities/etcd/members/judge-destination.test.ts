@@ -114,7 +114,7 @@ test.each<[string, Partial<Destination>, string]>([
   [
     'a missing parent directory',
     { places: [{ ...place, facts: { ...facts, parent: 'absent' } }] },
-    "The parent directory of /data does not exist on new. Create it and make etcd's user the owner.",
+    'The parent directory of /data does not exist on new. Create it, or mount its disk.',
   ],
   [
     'a read-only work directory',

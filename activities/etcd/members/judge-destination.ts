@@ -7,7 +7,7 @@ import {
   whyTooFull,
   whyUnwritable,
 } from '../host/target-host.ts'
-import type { HostFacts } from '../host/facts.ts'
+import { binariesNeededBy, type HostFacts } from '../host/facts.ts'
 import { hasData } from '../host/data-directories.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { type Finding, manualRemedy } from '../../engine/action/finding.ts'
@@ -64,7 +64,7 @@ function problemsByCode(seen: Destination): Partial<Record<FindingCode, readonly
       data.is === 'unknown' && data.why,
       seen.places.map(({ path, facts }) => [
         facts.parent === 'absent' &&
-          `The parent directory of ${path} does not exist on ${host}. Create it and make etcd's user the owner.`,
+          `The parent directory of ${path} does not exist on ${host}. Create it, or mount its disk.`,
         whyUnwritable(host, path, facts),
       ]),
     ),
@@ -99,7 +99,7 @@ function programProblems({ host, layout, facts, version, source, outlook }: Dest
   if (outlook && (outlook.changes || outlook.answer.is !== 'yes')) return problemsOf(outlook.answer)
   // The peer port test needs an etcd binary in binDir, even if the service starts a different one.
   const needed = { ...source.facts, etcd: source.version }
-  const missing = (['etcd', 'etcdctl', 'etcdutl'] as const).filter((name) => needed[name] && !facts[name])
+  const missing = binariesNeededBy(source.version).filter((name) => needed[name] && !facts[name])
   return problemsOf(
     source.version === '' &&
       `Could not determine the etcd version on ${source.host}, so the versions cannot be compared. Fix binDir or service in the inventory.`,

@@ -16,6 +16,7 @@ import { examineStart } from './next-start.ts'
 import type { Observation, ObservedHost } from './observation.ts'
 import { awaitRestarts } from '../managers/restarts.ts'
 import { examineRunning } from './running.ts'
+import { examineSpare } from './spare.ts'
 import { etcdHost, type ClusterScope } from '../host/etcd-host.ts'
 
 /** Optional parts of an observation, beyond the facts needed to decide on a recovery. */
@@ -67,7 +68,7 @@ async function observeOnce(scope: ClusterScope, { hash, details, setup }: Parts)
       details && !isLost ? {} : readStoppedData(target, host),
       isLost ? readPeerUrlsFromPeerPort(target, host) : {},
     ])
-    return { ...started, ...data, ...urls }
+    return examineSpare(target, { ...started, ...data, ...urls }, before)
   }
   const [hosts, readdressed, running, space, plane] = await Promise.all([
     Promise.all(before.map(examine)),

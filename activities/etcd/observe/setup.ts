@@ -3,7 +3,7 @@ import { checkCertificateFiles } from '../config/certificates.ts'
 import { pathSeen, readMounts } from '../config/mounts.ts'
 import { readRunningSettings } from '../config/running-etcd.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
-import { readHostFacts } from '../host/facts.ts'
+import { binariesNeededBy, readHostFacts } from '../host/facts.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { type SettingValues, valuesOf } from '../settings/settings-text.ts'
 import { clientUrl, peerUrl } from '../../../dsl/etcd/layout.ts'
@@ -27,12 +27,11 @@ export async function readSetup(
       : [],
   ])
   const hasBinaries = serviceManager(layout.service).needsProgramsBrought !== true
-  const missing = (['etcd', 'etcdctl'] as const).filter(
-    (binary) => hasBinaries && facts[binary] === undefined,
-  )
+  const missing = binariesNeededBy(facts.etcd).filter((binary) => hasBinaries && facts[binary] === undefined)
   return {
     hasBinaries,
     missingBinaries: missing.map((binary) => `${layout.binDir}/${binary}`),
+    hasDataParent: facts.parent !== 'absent',
     isWorkDirWritable: facts.workDir === 'writable',
     /** True if the host kills jobs when the SSH connection closes. */
     jobsEnd,

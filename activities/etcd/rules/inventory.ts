@@ -27,11 +27,20 @@ export const judgeInventory = (seen: Observation): readonly InventoryFinding[] =
 export function judgeSetup(seen: Observation, host: ObservedHost): readonly InventoryFinding[] {
   const { setup, member, leftOut, failed } = host
   if (!setup || leftOut) return []
+  // A run installs the binaries on a spare without etcd. `spareProblems` has the reason if it cannot.
+  const getsBinaries = member === '' && host.version === ''
   const expected = 'certificates that members and clients accept'
   return [
-    ...coded('inventory-host-differs', host, ofAnyHost(setup)),
+    ...coded(
+      'inventory-host-differs',
+      host,
+      ofAnyHost(getsBinaries ? { ...setup, missingBinaries: [] } : setup),
+    ),
     ...(member === ''
-      ? coded('inventory-spare-in-use', host, ofSpare(seen, host))
+      ? [
+          ...coded('inventory-spare-in-use', host, ofSpare(seen, host)),
+          ...coded('inventory-host-differs', host, ofUnpreparedSpare(host, setup)),
+        ]
       : [
           ...coded('inventory-member-differs', host, ofData(seen, host)),
           ...coded('inventory-setting-differs', host, failed?.settings ? [] : ofConfig(host, setup)),
@@ -135,6 +144,14 @@ function ofSpare(seen: Observation, { path, data, memberId, service }: ObservedH
     (service === 'running' || service === 'restarting') && ['no etcd', 'etcd is running', hint],
   ]
 }
+
+const ofUnpreparedSpare = (
+  { path, spareProblems = [] }: ObservedHost,
+  { hasDataParent }: HostSetup,
+): readonly Found[] => [
+  !hasDataParent && [`the parent directory of ${path}`, 'it does not exist', 'Create it, or mount its disk.'],
+  ...spareProblems.map((problem): Found => ['a spare that can run a member', problem]),
+]
 
 function ofService(seen: Observation, host: ObservedHost): readonly Found[] {
   const { member, service, fenced, fenceDamaged, version, setup } = host
