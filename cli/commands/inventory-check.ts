@@ -5,6 +5,7 @@ import { type Command, unknownName, exitCodes } from '../command.ts'
 import { reportDoubts } from '../files/inventory-doubts.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { hasRecord, recordFlag } from '../record.ts'
+import { differenceText } from '../view/inventory-difference.ts'
 import { wrapped } from '../view/terminal.ts'
 
 export const inventoryCheck: Command = {
@@ -62,10 +63,8 @@ there are differences, and with code 2 if the file is invalid. Checks that could
         const caveat = unknown.length > 0 ? ' Some checks could not be completed.' : ''
         if (differences.length === 0)
           terminal.out(`${clusters.join(', ')}: no differences from ${file}.${caveat}`)
-        for (const { where, expected, seen: found, hint } of differences) {
-          const text = `${where}: expected ${expected}; ${hint === '' ? found : `${found.replace(/\.$/, '')}. ${hint}`}`
+        for (const text of differences.map(differenceText))
           for (const line of wrapped(text, terminal.size().columns)) terminal.out(line)
-        }
       }
       if (differences.length > 0 && !hasRecord({ flags, environment }))
         terminal.err(

@@ -3,8 +3,8 @@ import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
 import type { UnknownHostKeyError } from '../../activities/host/ssh/ssh2-login.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { FoundInventory } from '../../activities/etcd/discover/found-inventory.ts'
-import { mapValues } from '../../dsl/util/json.ts'
-import type { Command, Invocation } from '../command.ts'
+import { defined, mapValues, type Values } from '../../dsl/util/json.ts'
+import { type Command, exitCodes, type Invocation, UsageError } from '../command.ts'
 import type { FoundCertificate } from './copied-certificate.ts'
 import type { PresentInventory } from './discovered-inventory.ts'
 import type { askToConfirm } from '../view/question.ts'
@@ -18,7 +18,10 @@ export const inventoryDiscover: Command = {
 that follow. One host per cluster is enough, because the others are found through the member list. Hosts without etcd become spares.
 
 Nothing is changed on the hosts. The command shows each value with its source and asks before writing. The rest of
-the inventory is preserved. Without a terminal, it writes only if you pass --yes.`,
+the inventory is preserved. Without a terminal, it writes only if you pass --yes.
+
+It then connects with the inventory and lists what is still missing (\`verified\` in JSON). Exits with code 1 if a cluster
+rejects the inventory's certificate or login. Other differences do not affect the exit code.`,
   flags: {
     inventory: {
       value: 'FILE',
@@ -28,6 +31,8 @@ the inventory is preserved. Without a terminal, it writes only if you pass --yes
     identity: { value: 'FILE', help: 'the private key for SSH' },
     passphrase: { value: 'REF', help: 'the passphrase of the key: env:NAME or file:PATH' },
     'sudo-password': { value: 'REF', help: 'the password for sudo: env:NAME or file:PATH' },
+    'etcd-password': { value: 'REF', help: "the password for etcd's authentication: env:NAME or file:PATH" },
+    'etcd-user': { value: 'NAME', help: 'the user of that password, up to 256 characters (default: root)' },
     'ssh-config': { value: 'FILE', help: 'use this file instead of your SSH configuration' },
     'known-hosts': { value: 'FILE', help: 'the known_hosts file for SSH' },
     yes: { help: 'write without asking, and copy a client certificate; never accepts an unknown host key' },
@@ -41,8 +46,10 @@ the inventory is preserved. Without a terminal, it writes only if you pass --yes
     const { withoutSecrets } = await import('../../activities/common/redact/leaving.ts')
     const { ensureKnownHosts } = await import('./known-hosts-file.ts')
     const { sshGiven } = await import('./ssh-given.ts')
+    const { authGiven } = await import('./auth-given.ts')
     const present = await readPresentInventory(file)
     const { ssh, shown } = sshGiven(flags, file, present.content)
+    const auth = authGiven(flags, shown)
     const discovery = await discover({
       hosts: positionals,
       inventory: present.inventory,
@@ -54,7 +61,7 @@ the inventory is preserved. Without a terminal, it writes only if you pass --yes
     }).catch((error: unknown) => {
       throw withoutSecrets(error)
     })
-    await closeAfter(discovery, () => conclude(invocation, present, discovery))
+    return closeAfter(discovery, () => conclude(invocation, present, discovery, auth))
   },
 }
 
@@ -78,19 +85,30 @@ async function trusts({ terminal, flags }: Invocation, unknown: UnknownHostKeyEr
   return true
 }
 
-/** Shows what was discovered, and writes it if confirmed. */
-async function conclude(invocation: Invocation, present: PresentInventory, discovery: OpenDiscovery) {
+/** Shows what was discovered, writes it if confirmed, and verifies it. Returns the exit code. */
+async function conclude(
+  invocation: Invocation,
+  present: PresentInventory,
+  discovery: OpenDiscovery,
+  auth: Values | undefined,
+) {
   const { terminal, flags } = invocation
   const { ActionError } = await import('../../activities/common/failure.ts')
   const { copyCertificate } = await import('./copied-certificate.ts')
   const { discoveredText, writeInventory } = await import('./discovered-inventory.ts')
   const { showChange, showDiscovery, showEnd } = await import('./view-discovery.ts')
+  const { verifyInventory } = await import('./verify-inventory.ts')
   const [mode, isJson] = [modeOf(invocation), flags.on('json')]
   if (!isJson) showDiscovery(terminal, discovery)
   if (discovery.obstacle !== '') throw new ActionError(`${discovery.obstacle} Nothing was written.`)
+  const clusters = Object.keys(discovery.found.clusters)
+  if (auth && clusters.length > 1)
+    throw new UsageError(
+      `--etcd-password applies to one cluster, but ${clusters.length} were found. Omit it, and set \`auth\` for each cluster in the inventory.`,
+    )
 
   const chosen = await chosenCertificates(invocation, mode, present, discovery)
-  const found = withTls(discovery.found, chosen)
+  const found = withCredentials(discovery.found, chosen, auth)
   const text = discoveredText(present, found)
   const differs = text !== present.text
   const file = relative('.', present.file)
@@ -101,12 +119,13 @@ async function conclude(invocation: Invocation, present: PresentInventory, disco
     for (const certificate of chosen) await copyCertificate(present.file, certificate, discovery.read)
     await writeInventory(present, text)
   }
-  if (!isJson)
-    return showEnd(terminal, { file, differs, written, mode, clusters: Object.keys(found.clusters) })
+  const verified = written || !differs ? await verifyInventory(present.file, clusters) : []
   const { values, remarks } = discovery
   const certificates = chosen.map(certificateJson)
   const json = { inventory: present.file, differs, written, found, values, remarks, certificates, text }
-  terminal.out(JSON.stringify(json, null, 2))
+  if (isJson) terminal.out(JSON.stringify({ ...json, verified }, null, 2))
+  else showEnd(terminal, { file, differs, written, mode, verified })
+  return verified.some(({ access }) => access.is === 'no') ? exitCodes.failed : exitCodes.done
 }
 
 const certificateJson = ({ cluster, tls, host, ca, own }: FoundCertificate) => ({
@@ -127,18 +146,23 @@ async function chosenCertificates(
   const { copyQuestion, filesBeside } = await import('./copied-certificate.ts')
   const chosen: FoundCertificate[] = []
   for (const [cluster, certificate] of Object.entries(certificates)) {
-    if (inventory.clusters[cluster]?.tls !== undefined) continue
+    const tls = inventory.clusters[cluster]?.tls
+    if (tls && (tls.cert !== undefined || certificate.own === undefined)) continue
     const found = { ...certificate, cluster, tls: filesBeside(cluster, certificate) }
     if (mode !== 'ask' || (await asks(terminal, `\n${copyQuestion(found)}`))) chosen.push(found)
   }
   return chosen
 }
 
-const withTls = (found: FoundInventory, certificates: readonly FoundCertificate[]): FoundInventory => ({
+const withCredentials = (
+  found: FoundInventory,
+  certificates: readonly FoundCertificate[],
+  auth: Values | undefined,
+): FoundInventory => ({
   ...found,
   clusters: mapValues(found.clusters, (cluster, name) => {
     const own = certificates.find((each) => each.cluster === name)
-    return own === undefined ? cluster : { ...cluster, tls: own.tls }
+    return { ...cluster, ...defined({ tls: own?.tls, auth }) }
   }),
 })
 

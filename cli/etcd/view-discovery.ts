@@ -4,6 +4,8 @@ import { flowYaml } from '../../dsl/yaml/write-yaml.ts'
 import { availableWidth, table } from '../view/table.ts'
 import { hanging, plainLine, styled, type Terminal } from '../view/terminal.ts'
 import { textDifference } from '../../activities/common/text-difference.ts'
+import { differenceText } from '../view/inventory-difference.ts'
+import type { VerifiedCluster } from './verify-inventory.ts'
 
 /** Prints the discovery results: the members, each value with its source, and any warnings. */
 export function showDiscovery(terminal: Terminal, { found, values, remarks }: Discovery): void {
@@ -63,19 +65,51 @@ interface End {
   readonly differs: boolean
   readonly written: boolean
   readonly mode: 'ask' | 'yes' | 'show'
-  readonly clusters: readonly string[]
+  readonly verified: readonly VerifiedCluster[]
 }
 
-/** Prints what was written and what to do next. */
-export function showEnd(terminal: Terminal, { file, differs, written, mode, clusters }: End): void {
+/** Prints what was written, what is missing and what to do next. */
+export function showEnd(terminal: Terminal, { file, differs, written, mode, verified }: End): void {
   if (differs && !written) {
     terminal.out(`Nothing was written.${mode === 'show' ? ' Add --yes to write it.' : ''}`)
     return
   }
+  for (const cluster of verified) showVerified(terminal, cluster)
+  if (verified.some(({ access }) => access.is === 'no')) {
+    terminal.out(`\n${file} ${written ? 'was written' : 'is unchanged'}, but cannot be used yet.`)
+    return
+  }
+  const isComplete = verified.every(({ differences, unknown }) => differences.length + unknown.length === 0)
+  const check = isComplete ? [] : ['  quorate inventory check   # after fixing the above']
   const use = file === 'inventory.yaml' ? [] : [`  export QUORATE_INVENTORY=${argvText([file])}`]
-  const look = clusters.map(
-    (name) => `  quorate run etcd-inspect --cluster ${name}   # without a worker, add --local`,
+  const look = verified.map(
+    ({ cluster: name }) => `  quorate run etcd-inspect --cluster ${name}   # without a worker, add --local`,
   )
   terminal.out(`\n${file} ${written ? 'was written' : 'is already up to date'}. Next:`)
-  terminal.out([...use, '  quorate inventory check', ...look].join('\n'))
+  terminal.out([...use, ...check, ...look].join('\n'))
+}
+
+const verdicts = {
+  yes: 'connected with this inventory.',
+  no: 'this inventory does not give access.',
+  unknown: 'could not determine whether the members accept this inventory.',
+}
+
+const loginHint =
+  'Run this command again with --etcd-password env:NAME or --etcd-password file:PATH. Add --etcd-user for a user other than root.'
+
+function showVerified(
+  terminal: Terminal,
+  { cluster, access, needsLogin, differences, unknown }: VerifiedCluster,
+): void {
+  const missing = [
+    ...(access.is === 'yes' ? [] : [needsLogin ? `${access.why} ${loginHint}` : access.why]),
+    ...differences.map(differenceText),
+    ...unknown.map((line) => `Not checked: ${line}`),
+  ]
+  terminal.out(
+    `\n${cluster}: ${verdicts[access.is]}${missing.length === 0 ? ' The hosts and members match it.' : ''}`,
+  )
+  for (const text of missing)
+    hanging(plainLine(text), terminal.size().columns, '! ', 2).forEach((line) => terminal.out(line))
 }

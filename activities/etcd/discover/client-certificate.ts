@@ -28,6 +28,7 @@ interface OwnCertificate {
  */
 export function certificateDirectories({ settings }: EtcdOnHost): readonly string[] {
   const files = ['trusted-ca-file', 'cert-file'].flatMap((flag) => settings.get(flag) || [])
+  const key = settings.get('key-file')
   const directories = files.flatMap((path) => {
     const directory = posix.dirname(path)
     return directory.endsWith('/pki/etcd') ? [directory, posix.dirname(directory)] : [directory]
@@ -35,6 +36,7 @@ export function certificateDirectories({ settings }: EtcdOnHost): readonly strin
   return [
     ...[...new Set(directories)].flatMap((path) => ['certificates', path]),
     ...files.flatMap((path) => ['file', path]),
+    ...(key ? ['key', key] : []),
   ]
 }
 
@@ -64,11 +66,14 @@ export function clientCertificate(
   const ca = settings.get('trusted-ca-file') ?? ''
   const caText = look.files.get(ca)
   if (caText === undefined || certificatesIn(caText).length === 0) return undefined
-  if (!/^(1|t|true)$/i.test(settings.get('client-cert-auth') ?? '')) return { ca, caText, isNeeded: false }
+  // etcd requires a certificate whenever it has a trusted CA, even without client-cert-auth. Source: etcd 3.4 to 3.7,
+  // `TLSInfo.ServerConfig` in pkg/transport/listener.go.
+  if (settings.get('listen-client-urls')?.includes('https:') === false) return { ca, caText, isNeeded: false }
   const keys = new Set([...look.keys.values()].flat())
   const found = [...look.files].flatMap(([cert, certText]) => {
     const [certificate] = certificatesIn(certText)
-    const key = keyOf(cert).find((path) => keys.has(path))
+    const configured = cert === settings.get('cert-file') ? settings.get('key-file') : undefined
+    const key = [configured ?? '', ...keyOf(cert)].find((path) => keys.has(path))
     if (certificate === undefined || key === undefined || certificate.ca) return []
     const lacks = missingUses(certificate)
     const isValid = Date.parse(certificate.validTo) > nowMs && !lacks.includes('client')

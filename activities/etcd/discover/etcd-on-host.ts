@@ -130,7 +130,9 @@ function programsOf({ look, start, process }: Laid) {
   const [, own] = /^(\/.*)\/etcd$/.exec((!inContainer && process?.words[0]) || '') ?? []
   const text = start.texts.map((each) => each.text).join('\n')
   const [, written] =
-    /(?:^\s*ExecStart=[-@:+!|]*|^\s*exec\s(?:.*\s)?)(\/\S+)\/etcd(?=[\s"']|$)/m.exec(text) ?? []
+    /(?:^\s*ExecStart=[-@:+!|]*(?:\S*sh -c ["'](?:\w+=\S* |exec )*)?|^\s*exec\s(?:.*\s)?)(\/\S+)\/etcd(?=[\s"']|$)/m.exec(
+      text,
+    ) ?? []
   const [usual] = look.programs
   const binDir = own ?? written ?? usual
   if (binDir === undefined) return undefined

@@ -25,6 +25,7 @@ export interface FoundCluster {
   /** The etcd configuration by host, as far as it could be discovered. */
   readonly etcd: Readonly<Record<string, Values>>
   readonly tls?: Values
+  readonly auth?: Values
   readonly after?: Readonly<Record<'haproxy' | 'kubeApiserver', readonly Values[]>>
 }
 
@@ -102,7 +103,8 @@ function withCluster(content: Values, name: string, found: FoundCluster): Values
   )
   return withValue(laidOut, at, {
     ...mapAt(laidOut, at),
-    ...(former['tls'] === undefined && found.tls && { tls: found.tls }),
+    ...(found.tls && { tls: { ...found.tls, ...mapAt(former, ['tls']) } }),
+    ...(found.auth && { auth: found.auth }),
     ...(found.after && afterWith(mapAt(former, ['after']), found.after)),
   })
 }

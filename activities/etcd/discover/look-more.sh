@@ -6,6 +6,7 @@
 #   real           prints the path with symlinks resolved
 #   data           prints the owner of the directory if it contains data
 #   certificates   prints the certificates in the directory, and the paths of the keys that can be read
+#   key            prints the path if it can be read
 # Output: sections, as described in look-functions.sh.
 
 . ./look-functions.sh
@@ -14,6 +15,7 @@ while [ "$#" -gt 1 ]; do
   case $kind in
     file) file file "$place" ;;
     real) part "real $place"; readlink -f -- "$place" ;;
+    key) if [ -r "$place" ]; then part "keys $place"; printf '%s\n' "$place"; fi ;;
     data)
       # shellcheck disable=SC2010 # The names are not parsed; only their presence matters.
       if [ -n "$(ls -A -- "$place" 2>/dev/null | grep -v -e '^lost+found$' -e '^[.]quorate' | head -n 1)" ]; then

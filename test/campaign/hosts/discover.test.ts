@@ -155,6 +155,18 @@ describeOnHosts('`quorate inventory discover`', () => {
     expect(await differences('etcd')).toEqual([])
   })
 
+  test('an inventory with only a CA is rejected, until discovery adds the client certificate', async () => {
+    await write([at('h1')])
+    writeFileSync(file, readFileSync(file, 'utf8').replace(/, cert: [^}]*/, ' '))
+    const declined = await quorate(['inventory', 'discover', at('h1'), ...trust()], {}, [], ['n'])
+    expect(declined).toMatchObject({ code: 1, out: expect.stringContaining('`tls.cert`') })
+    const { code, out } = await discover([at('h1')], '--yes', '--json')
+    expect({ code, ...JSON.parse(out.slice(out.indexOf('\n{'))) }).toMatchObject({
+      code: 0,
+      verified: [{ cluster: 'etcd', access: { is: 'yes' }, differences: [] }],
+    })
+  })
+
   test('no program runs as root because a user put it beside a process called etcd', async () => {
     await sh(
       'h4',
