@@ -1,102 +1,31 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { parseDocument } from 'yaml'
 import { startWriter, type Writer } from '../../../lab/writer.ts'
 import { loadInventory } from '../../../worker/inventory/inventory.ts'
 import { describeCluster } from '../../hosts/bare.ts'
-import { approve } from '../../hosts/decisions.ts'
+import { approve, failureMessage } from '../../hosts/decisions.ts'
 import {
   describeOnHosts,
   describeOnKubeadm,
   type HostsWorld,
-  type HostsWorldOptions,
   shell,
   startHostsWorld,
 } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
-import { moreWrites, untilLeaderless } from '../../support/recovery.ts'
+import { moreWrites } from '../../support/recovery.ts'
 import { eventually } from '../../support/until.ts'
-import { leaderNow, verified } from '../../support/world.ts'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
+import { rootFileSystem } from '../../../lab/hosts/root-file-system.ts'
+import { etcdctlClient } from './etcdctl-client.ts'
+import { layouts } from './layouts.ts'
 
 /**
- * Runs `discover` and every main procedure on etcd as set up by four installers, with one client writing throughout.
+ * Runs `discover` and every main procedure on etcd as set up by six installers, with one client writing throughout.
  */
 
 jest.setTimeout(1_200_000)
-
-interface Layout {
-  readonly lab: HostsWorldOptions
-  /** A script that installs etcd on a host. `$SETTINGS` holds the member's variables and is empty on a spare. */
-  readonly install?: string
-  /** The configuration file, with its mode and owner. */
-  readonly config: readonly [path: string, rights: string]
-  readonly upgrades: readonly ('3.5' | '3.6')[]
-}
-
-const plain = {
-  version: '3.5',
-  uploads: ['3.6'],
-  start: false,
-  unitDirectory: '/etc/systemd/system',
-} as const
-const unit = (lines: string) =>
-  `printf '%s\\n' '[Service]' Type=notify Restart=always ${lines} '[Install]' WantedBy=multi-user.target >/etc/systemd/system/etcd.service`
-const tls = (ca: string, cert: string, key: string) =>
-  ['', 'PEER_']
-    .map(
-      (side) =>
-        `ETCD_${side}TRUSTED_CA_FILE=${ca} ETCD_${side}CERT_FILE=${cert} ETCD_${side}KEY_FILE=${key} ETCD_${side}CLIENT_CERT_AUTH=true`,
-    )
-    .join(' ')
-const labTls = tls('/etc/etcd/pki/ca.crt', '/etc/etcd/pki/peer.crt', '/etc/etcd/pki/peer.key')
-const ssl = '/etc/ssl/etcd/ssl'
-
-const layouts: Readonly<Record<string, Layout>> = {
-  // The paths and variables come from kubespray's roles/etcd.
-  kubespray: {
-    lab: plain,
-    config: ['/etc/etcd.env', '640 root:root'],
-    upgrades: ['3.6'],
-    install: `cp /opt/etcd/current/* /usr/local/bin; mkdir -p ${ssl}; cp /etc/etcd/pki/ca.crt ${ssl}/ca.pem
-      for use in member admin; do cp /etc/etcd/pki/peer.crt ${ssl}/$use-$HOST.pem; cp /etc/etcd/pki/peer.key ${ssl}/$use-$HOST-key.pem; done
-      rm -r /etc/etcd/pki
-      ${unit('User=root EnvironmentFile=/etc/etcd.env ExecStart=/usr/local/bin/etcd')}
-      [ -z "$SETTINGS" ] || (umask 027; printf '%s\\n' ETCD_NAME=etcd\${HOST#h} ETCD_DATA_DIR=/var/lib/etcd $SETTINGS \\
-        ETCD_INITIAL_CLUSTER=$(echo "$PEERS" | sed 's/\\bh\\([1-3]\\)=/etcd\\1=/g') ETCD_PROXY=off ETCD_ENABLE_V2=false \\
-        ${tls(`${ssl}/ca.pem`, `${ssl}/member-$HOST.pem`, `${ssl}/member-$HOST-key.pem`)} ETCDCTL_ENDPOINTS=https://$ADDRESS:2379 \\
-        ETCDCTL_CERT=${ssl}/admin-$HOST.pem ETCDCTL_KEY=${ssl}/admin-$HOST-key.pem >/etc/etcd.env)`,
-  },
-  "Debian's package": {
-    lab: { ...plain, packages: ['etcd-server', 'etcd-client'] },
-    config: ['/etc/default/etcd', '644 root:root'],
-    upgrades: ['3.5', '3.6'],
-    // The package enables the lab's unconfigured unit, whose failures at boot count toward systemd's start limit.
-    install: `systemctl reset-failed
-      rm /etc/systemd/system/etcd.service; rm -rf /var/lib/etcd/*; systemctl daemon-reload; systemctl disable etcd
-      [ -z "$SETTINGS" ] || printf '%s\\n' $SETTINGS ETCD_INITIAL_CLUSTER=$PEERS ${labTls} >>/etc/default/etcd`,
-  },
-  'a tarball in /usr/local/bin': {
-    lab: plain,
-    config: ['/etc/etcd/etcd.yaml', '640 root:etcd'],
-    upgrades: ['3.6'],
-    install: `cp /opt/etcd/current/* /usr/local/bin
-      ${unit("User=etcd 'ExecStart=/usr/local/bin/etcd --config-file /etc/etcd/etcd.yaml'")}
-      [ -n "$SETTINGS" ] || exit 0
-      printf '%s\\n' ETCD_NAME=m\${HOST#h} ETCD_DATA_DIR=/var/lib/etcd $SETTINGS ETCD_INITIAL_CLUSTER=$(echo "$PEERS" | sed 's/\\bh\\([1-3]\\)=/m\\1=/g') |
-        sed 's/^ETCD_\\([^=]*\\)=/\\L\\1: /; s/_/-/g' >/etc/etcd/etcd.yaml
-      for side in client peer; do
-        echo "$side-transport-security: { client-cert-auth: true, trusted-ca-file: /etc/etcd/pki/ca.crt, cert-file: /etc/etcd/pki/peer.crt, key-file: /etc/etcd/pki/peer.key }"
-      done >>/etc/etcd/etcd.yaml
-      chgrp etcd /etc/etcd/etcd.yaml; chmod 640 /etc/etcd/etcd.yaml`,
-  },
-  kubeadm: {
-    lab: { kubeadm: true },
-    config: ['/etc/kubernetes/manifests/etcd.yaml', '600 root:root'],
-    upgrades: ['3.6'],
-  },
-}
 
 for (const [
   name,
@@ -105,6 +34,8 @@ for (const [
     install,
     config: [config, rights],
     upgrades,
+    password,
+    isSpareBare,
   },
 ] of Object.entries(layouts))
   (install ? describeOnHosts : describeOnKubeadm)(`etcd as ${name} installs it`, () => {
@@ -119,7 +50,13 @@ for (const [
       world.start(runbook, { cluster: 'demo', ...inputs })
     const run = async (runbook: string, inputs: object = {}) =>
       (await (await start(runbook, inputs)).result()).outputs
-    const discover = (host: string) =>
+    const metric = (host: string, name: string) =>
+      sh(
+        host,
+        `cd /root/witness; curl -sSf --cacert ca --cert cert --key key https://${address(host)}:2379/metrics | sed -n 's/^${name} //p'`,
+      )
+    const passwordFile = () => join(world.lab.directory, 'password')
+    const discover = (host: string, ...flags: readonly string[]) =>
       quorate([
         ...[
           'inventory',
@@ -137,7 +74,8 @@ for (const [
           '--known-hosts',
           join(world.lab.directory, 'ssh/known_hosts'),
         ],
-      ])
+        ...flags,
+      ]).then(({ code, out }) => ({ code, out: out.replace(/\s+/g, ' ') }))
 
     beforeAll(async () => {
       world = await startHostsWorld({
@@ -159,24 +97,83 @@ for (const [
         )
       }
       if (install) await Promise.all(['h1', 'h2', 'h3', 'h4'].map(installOn))
+      for (const host of ['h1', 'h2', 'h3']) {
+        await sh(host, 'mkdir /root/witness')
+        for (const [file, pem] of Object.entries(world.tls ?? {}))
+          await world.lab.writeFile(host, `/root/witness/${file}`, String(pem))
+      }
+      if (password) {
+        const etcdctl = 'etcdctl --cacert ca --cert cert --key key --endpoints https://127.0.0.1:2379'
+        await sh('h1', `cd /root/witness; ${etcdctl} user add root:${password} && ${etcdctl} auth enable`)
+      }
+      const { etcdctl } = await createBinaryFinder().etcd('3.5')
       writer = startWriter({
         endpoints: world.endpoints,
         prefix: 'witness/',
         workers: 1,
-        pauseMs: 50,
+        pauseMs: password ? 400 : 50,
+        ...(password && {
+          connect: etcdctlClient(etcdctl, join(world.lab.directory, 'pki'), `root:${password}`),
+        }),
         ...(world.tls && { tls: world.tls }),
       })
-      await moreWrites(writer)
+      await moreWrites(writer, 20)
     })
     afterAll(async () => {
       await writer?.stop()
       await world?.close()
     })
 
+    if (password)
+      test('discovery fails until it has the right password, and says so', async () => {
+        rmSync(world.lab.inventory)
+        expect(await discover('h2')).toEqual({
+          code: 1,
+          out: expect.stringMatching(/--etcd-password env:NAME.*was written, but cannot be used yet\.$/),
+        })
+        const withPassword = () => discover('h2', '--etcd-password', `file:${passwordFile()}`)
+        expect(await withPassword()).toEqual({
+          code: 1,
+          out: expect.stringContaining('clusters.demo.auth.password'),
+        })
+        writeFileSync(passwordFile(), 'a guess', { mode: 0o600 })
+        expect(await withPassword()).toEqual({
+          code: 1,
+          out: expect.stringContaining('password is incorrect'),
+        })
+        writeFileSync(passwordFile(), `${password}\n`)
+        const { code, out } = await withPassword()
+        expect({ code, out }).toEqual({
+          code: 0,
+          out: expect.stringContaining('The hosts and members match it.'),
+        })
+        expect(out + readFileSync(world.lab.inventory, 'utf8')).not.toContain(password)
+      })
+
+    if (name === 'Pigsty')
+      test('discovery lists everything that a spare lacks', async () => {
+        await sh('h4', 'rmdir /data; mv /etc/etcd/server.key /root; usermod -l other etcd')
+        const { code, out } = await discover('h4')
+        await sh('h4', 'mkdir -m 755 /data; mv /root/server.key /etc/etcd; usermod -l etcd other')
+        const version = await sh('h1', "etcd --version | sed -n 's/^etcd Version: //p'")
+        const packaged = join(await rootFileSystem(lab.packages ?? [], () => {}), 'usr/bin')
+        for (const binary of ['etcd', 'etcdctl', 'etcdutl'])
+          cpSync(join(packaged, binary), join(world.lab.directory, 'binaries', version, binary))
+        expect(out).toContain(`binaries/${version} is not on the worker's machine`)
+        expect(out).toContain('the parent directory of /data/etcd; it does not exist')
+        expect(out).toContain('/etc/etcd/server.key does not exist on h4')
+        expect(out).toContain('runs as etcd, but that user does not exist')
+        expect(code).toBe(0)
+      })
+
     test('discovery of a member, then of a spare, gives an inventory without a difference', async () => {
       rmSync(world.lab.inventory)
+      const flags = password ? ['--etcd-password', `file:${passwordFile()}`] : []
       for (const host of ['h2', 'h4'])
-        expect(await discover(host)).toMatchObject({ code: 0, out: expect.stringMatching(/was\s+written/) })
+        expect(await discover(host, ...flags)).toMatchObject({
+          code: 0,
+          out: expect.stringMatching(/connected with this inventory.*was written/),
+        })
       const inventory = parseDocument(readFileSync(world.lab.inventory, 'utf8'))
       inventory.setIn(['clusters', 'demo', 'backup'], { host: 'h4', directory: '/var/backups/etcd' })
       writeFileSync(world.lab.inventory, inventory.toString())
@@ -190,6 +187,7 @@ for (const [
 
     test('a move keeps the mode and the owner of the settings, and none of them names the old host', async () => {
       const member = await memberOn('h1')
+      if (isSpareBare) expect(await sh('h4', 'command -v etcd || true')).toBe('')
       await run('etcd-migrate-node', { member, to: 'h4', stable: '1s' })
       expect(await sh('h4', `stat -c '%a %U:%G' ${config}`)).toBe(rights)
       // A member keeps its name, which may be that of its first host.
@@ -207,6 +205,16 @@ for (const [
     })
 
     test('it is upgraded, and stays so through a patch with a reboot', async () => {
+      if (name === 'Autobase') {
+        const [old, next] = await Promise.all([
+          createBinaryFinder().etcd('3.5'),
+          createBinaryFinder().etcd('3.6'),
+        ])
+        const refused = await start('etcd-rolling-upgrade', { version: next.version, ask: false })
+        expect(await failureMessage(refused)).toContain('Install etcdutl 3.5.32 or later in /usr/local/bin')
+        for (const host of ['h1', 'h2', 'h3'])
+          await sh(host, `cp /opt/etcd/${old.version}/etcdutl /usr/local/bin`)
+      }
       let [version, warnings]: unknown[] = []
       for (const minor of upgrades) {
         ;({ version } = await createBinaryFinder().etcd(minor))
@@ -223,18 +231,35 @@ for (const [
     })
 
     test('it is recovered from its leader, and the client has lost nothing', async () => {
-      const { [await leaderNow(world)]: _survivor, ...others } = await members()
-      await Promise.all(Object.values(others).map((host) => world.lab.kill(host)))
-      await untilLeaderless(world)
+      const hosts = Object.values(await members())
+      const survivor = await eventually(async () => {
+        const leads = await Promise.all(hosts.map((host) => metric(host, 'etcd_server_is_leader')))
+        expect(leads).toContain('1')
+        return hosts[leads.indexOf('1')] ?? ''
+      })
+      const others = hosts.filter((host) => host !== survivor)
+      await Promise.all(others.map((host) => world.lab.kill(host)))
+      await eventually(async () => expect(await metric(survivor, 'etcd_server_has_leader')).toBe('0'))
       const recovering = await start('etcd-recover', {
-        acknowledgeUnreachable: Object.values(others),
+        acknowledgeUnreachable: others,
         stable: '1s',
       })
       await approve(recovering)
       await recovering.result()
-      await moreWrites(writer)
-      expect((await verified(world, writer)).lost).toEqual([])
+      await moreWrites(writer, 20)
+      expect((await eventually(() => writer.verify(`${address(survivor)}:2379`))).lost).toEqual([])
     })
+
+    if (name === 'Pigsty')
+      test('the former spare still starts after the older package is installed there', async () => {
+        expect(await memberOn('h4')).not.toBe('')
+        await sh('h4', 'dpkg -i /root/etcd-*.deb && systemctl restart etcd')
+        expect(await sh('h4', '/usr/bin/etcd.quorate-packaged --version')).toContain('etcd Version: 3.5.')
+        expect(await sh('h4', '/proc/$(systemctl show -P MainPID etcd)/exe --version')).toContain(
+          'etcd Version: 3.6.',
+        )
+        await moreWrites(writer, 20)
+      })
 
     test('its leftovers are removed, and it goes on', async () => {
       const { removed, leftovers } = await run('etcd-clean-up', { olderThan: '0s', ask: false })
