@@ -80,6 +80,7 @@ export const scenarios: readonly Scenario[] = [
     site: { spares: 1, tls: false },
     scripts: ['etcd/config/create-logs'],
     async play(runs) {
+      await runs.lab.run('h4', ['mkdir', '-p', '/etc/etcd'])
       await runs.lab.writeFile('h4', '/etc/etcd/etcd.env', 'ETCD_LOG_OUTPUTS=/var/log/etcd/etcd.log\n')
       await runs.lab.flush('h4')
       await moveTo(runs, 'h4')
