@@ -102,10 +102,14 @@ function showVerified(
   terminal: Terminal,
   { cluster, access, needsLogin, differences, unknown }: VerifiedCluster,
 ): void {
+  // A host or service that cannot be read makes many other checks fail with the same error.
+  const isRepetitive = unknown.length > 1 && differences.some(({ code }) => code === 'inventory-unchecked')
   const missing = [
     ...(access.is === 'yes' ? [] : [needsLogin ? `${access.why} ${loginHint}` : access.why]),
     ...differences.map(differenceText),
-    ...unknown.map((line) => `Not checked: ${line}`),
+    ...(isRepetitive
+      ? [`${unknown.length} other checks could not be completed. \`quorate inventory check\` lists them.`]
+      : unknown.map((line) => `Not checked: ${line}`)),
   ]
   terminal.out(
     `\n${cluster}: ${verdicts[access.is]}${missing.length === 0 ? ' The hosts and members match it.' : ''}`,

@@ -3,6 +3,7 @@ import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { validName } from '../../../dsl/inventory/inventory-schema.ts'
 import type { DiscoveredMember, SeenCluster } from './clusters.ts'
 import { own } from '../../../dsl/util/json.ts'
+import { peerUrl } from '../../../dsl/etcd/layout.ts'
 
 /** Finds the inventory host at one of these addresses. Several hosts can share an address on different SSH ports. */
 export function knownHost(
@@ -96,11 +97,18 @@ function knownEntry(
 ): string | undefined {
   const found = host && own(hosts, host.name)
   if (found === undefined) return undefined
+  // One machine can have several SSH ports. An entry that already has the member's peer URL is right on any of them.
+  const hasPeerUrl = ({ name }: Host): boolean =>
+    Object.values(clusters).some(({ etcd }) => {
+      const layout = own(etcd, name)
+      return layout !== undefined && member.peerUrls.includes(peerUrl(layout))
+    })
   return Object.values(clusters)
     .map(({ members }) => own(hosts, own(members, member.name) ?? ''))
     .find(
       (entry) =>
-        entry?.ssh.port === found.ssh.port &&
+        entry !== undefined &&
+        (entry.ssh.port === found.ssh.port || hasPeerUrl(entry)) &&
         entry.ssh.via === found.ssh.via &&
         entry.address === found.address,
     )?.name
