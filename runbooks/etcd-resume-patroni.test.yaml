@@ -17,3 +17,10 @@ tests:
     expect:
       end: failed
       message: pg2 is missing.
+  - name: refuses an unknown server before it asks
+    inputs: { primary: pg9 }
+    given:
+      patroni.holds: { problems: [pg9 has not registered.] }
+    expect:
+      end: failed
+      changes: []

@@ -12,6 +12,12 @@ inputs:
   scope: { type: string, default: '', max: 300, description: 'The Patroni cluster. Default: all that are on hold' }
   primary: { type: string, default: '', max: 300, description: 'The server to promote. Default: the one with all rows' }
 
+checks:
+  - id: holds
+    uses: patroni.holds
+    with: { scope: '${{ inputs.scope }}', primary: '${{ inputs.primary }}' }
+    else: Patroni cannot be resumed
+
 steps:
   - id: consent
     name: promote ${{ inputs.primary }}
@@ -19,6 +25,8 @@ steps:
     approve:
       covers: { harm: data-loss, source: '${{ inputs.primary }}' }
       consequences:
+        - { kind: problem, text: "${{ steps.holds.positions.join(' ') }}" }
+        - { kind: warning, text: "${{ steps.holds.obstacles.join(' ') }}" }
         - { kind: change, text: 'make ${{ inputs.primary }} the PostgreSQL primary.' }
         - { kind: loss, text: 'any rows that ${{ inputs.primary }} lacks.' }
         - {

@@ -71,7 +71,7 @@ export const revivedLeases =
   'Leases that expired or were revoked after the restore point come back with their keys and can last a full TTL, so a former lock holder may hold its lock again.'
 
 const leaseTexts = {
-  replaced: 'Restored leases could not be renewed, and ended after their TTL.',
+  replaced: 'Restored leases cannot be renewed, and their keys stay until their TTL has passed.',
   valid: 'No write was lost, so leases stayed valid.',
 }
 

@@ -87,7 +87,7 @@ import { binarySwitch, binaryRestore } from './upgrade/switch.ts'
 import { upgradeCheck, downgradeCheck } from './upgrade/upgrade-check.ts'
 import { clientsCheck } from './dependents/clients.ts'
 import { patroniInspect } from './dependents/patroni-inspect.ts'
-import { patroniResume } from './dependents/patroni-resume.ts'
+import { patroniResume, patroniHolds } from './dependents/patroni-resume.ts'
 import { leasesEnd } from './leases/end.ts'
 import { leasesReplace, survivorLeases } from './restore/replace-leases.ts'
 
@@ -197,6 +197,7 @@ export const etcdActions: readonly Action[] = [
   clientsCheck,
   patroniHosts,
   patroniInspect,
+  patroniHolds,
   patroniResume,
   bootstrapCheck,
   bootstrapDns,

@@ -135,8 +135,8 @@ export async function startPatroniWorld(options: PatroniOptions) {
 }
 
 /**
- * Inserts rows into every server that accepts them while `work` runs. Afterwards, `primary` must accept rows and have
- * every acknowledged one. Returns the servers that accepted any.
+ * Inserts rows into every server that accepts them while `work` runs. Afterwards, a server must accept rows and have
+ * every acknowledged one. Returns the servers that accepted rows, with an entry for each change of server.
  */
 export async function insertingThroughout(
   world: PatroniWorld,
@@ -161,12 +161,12 @@ export async function insertingThroughout(
     await until('the first row', () => rows.length > 0)
     await work()
     const before = rows.length
-    await until(`a new row on ${primary}`, () => rows.slice(before).some(({ host }) => host === primary))
+    await until('a new row', () => rows.length > before)
   } finally {
     stop.abort()
     await Promise.all(clients)
   }
-  const stored = new Set(await world.sql(primary, 'select id from orders'))
+  const stored = new Set(await world.sql(rows.at(-1)?.host ?? '', 'select id from orders'))
   expect(rows.filter(({ id }) => !stored.has(id))).toEqual([])
-  return [...new Set(rows.map(({ host }) => host))]
+  return rows.map(({ host }) => host).filter((host, at, all) => host !== all[at - 1])
 }

@@ -66,6 +66,7 @@ const rows: readonly Row[] = [
   ['etcd-finish-join', () => ({})],
   ['etcd-finish-move', (member) => ({ member })],
   ['etcd-put-back-data', () => ({})],
+  ['etcd-resume-patroni', () => ({ scope: 'nowhere' })],
   ['etcd-accept-loss', () => ({})],
   ['etcd-restore-over', () => ({})],
   ['etcd-start-members', () => ({ members: ['etcd-9'] })],

@@ -91,7 +91,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
     try {
       const inputs = { version: await offerVersion(older, '3.6'), soak: '0s', ask: false }
       expect(await counts('etcd-rolling-upgrade', inputs, older)).toEqual([
-        [30, 79, 238, 45],
+        [31, 79, 238, 45],
         [9, 48, 102, 9, 63],
       ])
     } finally {
@@ -109,7 +109,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   test('move', async () => {
     await demote('etcd-3')
     expect(await counts('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })).toEqual([
-      [23, 75, 174, 24],
+      [25, 76, 175, 24],
       [10, 37, 88, 8, 52],
     ])
   })
@@ -117,14 +117,14 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   test('replacement', async () => {
     await demote('etcd-2')
     expect(await counts('etcd-replace-member', { member: 'etcd-2', to: 'h5', stable: '0s' })).toEqual([
-      [35, 65, 159, 15],
+      [39, 67, 161, 15],
       [1, 1, 4, 0, 0],
     ])
   })
 
   test.each([
-    ['survivor', [45, 101, 540, 42], [13, 25, 150, 17, 90]],
-    ['snapshot', [41, 84, 440, 39], [19, 33, 182, 20, 113]],
+    ['survivor', [48, 106, 548, 42], [13, 25, 150, 17, 90]],
+    ['snapshot', [44, 89, 448, 39], [19, 33, 182, 20, 113]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)

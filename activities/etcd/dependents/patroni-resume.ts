@@ -10,6 +10,8 @@ import { releaseHold } from '../patroni/release.ts'
 import { type PatroniCluster, patroniName, primaryOf, primaryText, readPatroni } from '../patroni/state.ts'
 import { type DeclaredServer, readDeclared } from './patroni-servers.ts'
 import { writeAll } from '../leases/rewrite.ts'
+import { choosePrimary, positionsText } from '../patroni/choose-primary.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The restored etcd cluster'),
@@ -56,6 +58,36 @@ const primaryRegistered: Precondition<Input> = {
         )
   },
 }
+
+export const patroniHolds = defineAction({
+  name: 'patroni.holds',
+  title: "compare Patroni's servers",
+  doc: 'Reports what the servers of each Patroni cluster on hold have registered so far, and checks the inputs for patroni.resume.',
+  effect: 'read',
+  needs: ['api'],
+  subject: ['cluster'],
+  input,
+  output: z.strictObject({
+    problems: z.array(z.string()).describe('Why patroni.resume would refuse these inputs'),
+    obstacles: z.array(z.string()).describe('Why no primary can be chosen at the moment'),
+    positions: z.array(z.string()).describe("The servers' timelines and WAL positions"),
+  }),
+  example: { cluster: 'demo' },
+  complete: (given) => ({ problems: [], obstacles: [], positions: [], ...given }),
+  run: async (asked, context) => {
+    const { keyspace, all, holds } = await findHolds(asked, context)
+    const declared = await readDeclared({ context, cluster: clusterNamed(context.inventory, asked.cluster) })
+    const [obstacles, positions]: [string[], string[]] = [[], []]
+    for (const hold of holds) {
+      const now = await readPatroni(keyspace, hold.prefix, 0)
+      if (!now) continue
+      const choice = choosePrimary(expectedServers(hold, now, declared, all), now.servers)
+      if ('why' in choice) obstacles.push(choice.why)
+      positions.push(positionsText(now.servers))
+    }
+    return { problems: problemsOf(await primaryRegistered.check(asked, context)), obstacles, positions }
+  },
+})
 
 export const patroniResume = defineAction({
   name: 'patroni.resume',

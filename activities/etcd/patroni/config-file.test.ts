@@ -8,8 +8,8 @@ const [asText, asList] = ['"b:2379,[fd00::1]:2379"', '["b:2379", "[fd00::1]:2379
 test.each([
   ['etcd3:\n  hosts: a:2379,b:2379 # ours\nx: 010\n', `etcd3:\n  hosts: ${asText} # ours\nx: 010\n`],
   [
-    'etcd3:\r\n  hosts:\r\n  - a\r\n  - b\r\n  # next\r\n  username: u\r\n',
-    `etcd3:\r\n  hosts: ${asList}\r\n  # next\r\n  username: u\r\n`,
+    'etcd3:\r\n  hosts:\r\n  - a\r\n  - b:2379 # stays\r\n  # next\r\n  username: u\r\n',
+    `etcd3:\r\n  hosts:\r\n  - "[fd00::1]:2379"\r\n  - b:2379 # stays\r\n  # next\r\n  username: u\r\n`,
   ],
   ['\uFEFFetcd3: { hosts: [a], username: u }', `\uFEFFetcd3: { hosts: ${asList}, username: u }`],
   ['etcd3:\n  hosts: >-\n    a,\n    b\nname: n\n', `etcd3:\n  hosts: ${asText}\nname: n\n`],

@@ -1,4 +1,4 @@
-import { isMap, isNode, isScalar, isSeq, parse, parseDocument } from 'yaml'
+import { isMap, isNode, isScalar, isSeq, parse, parseDocument, type YAMLSeq } from 'yaml'
 import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
 import { recordOf } from '../../../dsl/util/json.ts'
 
@@ -70,7 +70,7 @@ export function withEtcdHosts(
     `etcd does not serve ${protocol}. Change ${section}.protocol and restart Patroni.`
   if (wanted.toSorted().join() === hosts.toSorted().join()) return { ok: true, text, note }
   const edited = replaced(text, section, wanted)
-  return patroniConfigIn(edited)?.hosts.join() === wanted.join()
+  return patroniConfigIn(edited)?.hosts.toSorted().join() === wanted.toSorted().join()
     ? { ok: true, text: edited, note }
     : { ok: false, message: `it must set ${section}.hosts once, without an anchor or a merge key` }
 }
@@ -82,10 +82,23 @@ function replaced(text: string, section: string, hosts: readonly string[]): stri
     isMap(map) ? map.items.find(({ key }) => isScalar(key) && key.value === name) : undefined
   const { key, value } = entryOf('hosts') ?? entryOf('host') ?? {}
   if (!isNode(key) || !isNode(value) || !key.range || !value.range || value.anchor) return text
-  const last = isSeq(value) && !value.flow ? value.items.at(-1) : value
-  const end = text.slice(0, isNode(last) ? last.range?.[1] : value.range[1]).trimEnd().length
+  if (isSeq(value) && !value.flow) return withItems(text, value, hosts)
+  const end = text.slice(0, value.range[1]).trimEnd().length
   const written = isSeq(value)
     ? `[${hosts.map((host) => JSON.stringify(host)).join(', ')}]`
     : JSON.stringify(hosts.join())
   return `${text.slice(0, key.range[0])}hosts: ${written}${text.slice(end)}`
+}
+
+/** Edits a block list line by line, so that the entries that stay keep their comments. New entries come first. */
+function withItems(text: string, { items, range }: YAMLSeq, hosts: readonly string[]): string {
+  const lines = text.split(/(?<=\n)/)
+  const lineAt = (offset = 0) => text.slice(0, offset).split('\n').length - 1
+  const entries = items.filter((item) => isScalar(item))
+  for (const entry of entries) if (!hosts.includes(wordOf(entry.value))) lines[lineAt(entry.range?.[0])] = ''
+  const indent = text.slice(0, range?.[0]).split('\n').at(-1) ?? ''
+  const added = hosts
+    .filter((host) => !entries.some(({ value }) => value === host))
+    .map((host) => `${indent}- ${JSON.stringify(host)}${text.includes('\r\n') ? '\r\n' : '\n'}`)
+  return lines.toSpliced(lineAt(range?.[0]), 0, ...added).join('')
 }

@@ -23,6 +23,9 @@ const pollMs = 500
 /** Gives the leader lock to the right server and waits until it is the primary. `why` is set if there is no primary. */
 export async function releaseHold(releasing: Releasing) {
   const { context, keyspace, hold } = releasing
+  // An interrupted attempt may have left the cluster unpaused. This first change also ends a plan's preview.
+  const first = await readAgain(releasing)
+  if (isHeld(first)) await keyspace.write([pauseWrite(first, true)])
   const chosen = await awaitChoice(releasing)
   let { cluster } = chosen
   if ('why' in chosen) {

@@ -42,14 +42,17 @@ describeOnHosts(
       async (options) => {
         await start(options)
         const [former, primary] = options.servers
+        let chosen: string = primary
         const writers = await insertingThroughout(world, primary, async () => {
           await world.loseEtcd()
           if (!options.failsafe) await untilDemoted(primary)
           const outcome = await approved('etcd-recover', {})
-          expect(outcome).toContain(`primary ${primary}, timeline ${options.failsafe ? 2 : 3} now`)
-          await world.untilStreams(former)
+          // A demoted primary has sent all of its WAL to the replica, so either can be promoted.
+          if (!options.failsafe && (await world.isPrimary(former))) chosen = former
+          expect(outcome).toContain(`primary ${chosen}, timeline ${options.failsafe ? 2 : 3} now`)
+          await world.untilStreams(chosen === former ? primary : former)
         })
-        expect(writers).toEqual([primary])
+        expect(writers).toEqual([...new Set([primary, chosen])])
       },
       timeoutMs,
     )
@@ -65,7 +68,12 @@ describeOnHosts(
           expect(await approved('etcd-recover', { acknowledgeUnreachable: ['h2'] })).toContain(
             'Nobody was promoted. h2',
           )
-          expect(JSON.stringify(await world.finish('etcd-inspect'))).toContain('patroni-on-hold')
+          expect((await world.finish('etcd-inspect'))['findings']).toContainEqual(
+            expect.objectContaining({
+              code: 'patroni-on-hold',
+              remedy: expect.objectContaining({ kind: 'run', runbook: 'etcd-resume-patroni' }),
+            }),
+          )
           expect(await failureMessage(await world.run('etcd-resume-patroni', { primary: 'h2' }))).toContain(
             'registered: h1',
           )
