@@ -49,14 +49,14 @@ export async function holdWrites(
   const { prefix, servers } = cluster
   const keyOf = (name: string) => Buffer.from(prefix + name)
   const read = async (key: Buffer) => objectIn(await keyspace.get(key, revision))
-  const [sync, failsafe, status] = await Promise.all(['sync', 'failsafe', 'status'].map(keyOf).map(read))
+  const [standbys, failsafe, status] = await Promise.all(['sync', 'failsafe', 'status'].map(keyOf).map(read))
   const earlier = isHeld(cluster) ? note.safeParse(await read(noteKey(prefix))).data : undefined
   const named = [
     earlier?.names ?? cluster.leader?.value.toString(),
     servers.map(({ name }) => name),
     Object.keys(recordOf(failsafe)),
-    sync?.['leader'],
-    z.string().catch('').parse(sync?.['sync_standby']).split(','),
+    standbys?.['leader'],
+    z.string().catch('').parse(standbys?.['sync_standby']).split(','),
     status?.['retain_slots'],
   ]
   const noted: z.output<typeof note> = {
