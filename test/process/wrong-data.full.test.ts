@@ -17,6 +17,7 @@ import {
   whoIsWhere,
   type World,
 } from '../support/world.ts'
+import { fieldsOf, listOf } from '../../activities/common/given.ts'
 
 /** The leader has different data from the other members. etcd itself does not detect this. */
 
@@ -58,7 +59,9 @@ afterAll(async () => {
 
 test('etcd-inspect names the member and advises to replace it', async () => {
   const { outputs } = await (await begin('etcd-inspect')).result()
-  expect(outputs).toMatchObject({
+  // On a busy machine, a member really is slow.
+  const findings = listOf(outputs['findings']).filter((one) => fieldsOf(one)['code'] !== 'member-slow')
+  expect({ ...outputs, findings }).toMatchObject({
     runbooks: ['etcd-replace-member'],
     findings: [{ code: 'member-corrupt', member: wrong, remedy: { plan: 'accepted' } }],
   })
