@@ -1,4 +1,4 @@
-// What the application saw. All times come from `performance.now()` in one process.
+// The application's operation history. All times come from `performance.now()` in one process.
 
 /** A request on the shared key. Every written value is unique, and "" stands for a missing key. */
 export interface RegisterOperation {

@@ -8,6 +8,10 @@ import { killWorkerAt } from '../support/kills.ts'
 import { untilLeaderless } from '../support/recovery.ts'
 import { eventually, until } from '../support/until.ts'
 import { type Inputs, startRun, startWorld, textOf, type World, type WorldOptions } from '../support/world.ts'
+import { createEnvironment } from '../../activities/environment.ts'
+import { loadInventory } from '../../worker/inventory/inventory.ts'
+import { unrecorded } from '../../activities/engine/action/record.ts'
+import { performCall } from '../hosts/power/direct-run.ts'
 
 let world: World
 let etcd: Etcd3
@@ -96,4 +100,43 @@ test('leased values that fill most of the quota still fit', async () => {
   await restoring.result()
   expect(await eventually(() => etcd.getAll().prefix('/events/').count())).toBe(400)
   await etcd.put('still').value('writable')
+})
+
+test('too many leases to rule out Patroni do not count as no Patroni', async () => {
+  await start({ spares: 1 })
+  for (let batch = 0; batch < 51; batch++)
+    await Promise.all(Array.from({ length: 100 }, () => etcd.leaseClient.leaseGrant({ TTL: 3600 })))
+  const unchecked = 'Could not check whether Patroni'
+  expect(JSON.stringify((await (await run('etcd-inspect')).result()).outputs)).toContain(unchecked)
+  const environment = createEnvironment({
+    loadInventory: () => loadInventory(world.lab.inventory),
+    record: unrecorded,
+  })
+  const identity = { id: 'test', key: 'test', runbook: 'test', hash: '', cluster: 'demo' }
+  const ask = (action: string, input: Record<string, string[]>) =>
+    performCall(
+      environment,
+      identity,
+      {
+        action,
+        step: action,
+        summary: action,
+        timeoutMs: 60_000,
+        undo: false,
+        quorum: 'kept',
+        with: { cluster: 'demo', ...input },
+      },
+      {},
+    )
+  try {
+    expect(await ask('patroni.inspect', { rebooting: ['h1'] })).toMatchObject({
+      consequences: [{ code: 'patroni-unchecked' }],
+    })
+    expect(await ask('etcd.clients', { leaving: ['h1'] })).toMatchObject({
+      notice: expect.stringContaining(unchecked),
+      keepUntil: expect.stringMatching(/Z$/),
+    })
+  } finally {
+    await environment.close()
+  }
 })

@@ -78,17 +78,19 @@ export const clientsCheck = defineAction({
           .map(async (host) => `${urlOf(host, 'former')}: ${await connectedText(scope, host)}`),
       ),
     ])
-    const hasPatroni = found.running.length > 0 || (cluster.after.patroni ?? []).length > 0
+    const mayHavePatroni =
+      found.unknown !== '' || found.running.length > 0 || (cluster.after.patroni ?? []).length > 0
     const consequences = [
       ...endpointConsequences(before, after),
       ...consequence('note', 'connected', connected.map((one) => `Connected to ${one}.`).join(' ')),
-      ...(hasPatroni && retiring.length > 0 ? await ofPatroni(scope, found.running, down) : []),
+      ...consequence('warning', 'patroni-unchecked', retiring.length > 0 && found.unknown),
+      ...(mayHavePatroni && retiring.length > 0 ? await ofPatroni(scope, found.running, down) : []),
     ]
     return {
       ...{ before, after, connected, consequences },
       notice: consequences.map(({ text }) => text).join(' '),
       patroni: statesOf(found),
-      keepUntil: hasPatroni ? await findKeepUntil(scope, found.running, staying.filter(isUp)) : '',
+      keepUntil: mayHavePatroni ? await findKeepUntil(scope, found.running, staying.filter(isUp)) : '',
     }
   },
 })

@@ -7,7 +7,7 @@ import { layoutOn } from '../client/look-up.ts'
 export const endpointsOn = (cluster: Cluster, hosts: readonly string[]): string[] =>
   [...new Set(hosts)].map((host) => clientUrl(layoutOn(cluster, host))).toSorted()
 
-/** Says what a change of endpoints means for clients. The list is empty if no endpoint is retired. */
+/** Lists the consequences of an endpoint change for clients. The list is empty if no endpoint is retired. */
 export function endpointConsequences(
   before: readonly string[],
   after: readonly string[],

@@ -34,7 +34,8 @@ export const patroniInspect = defineAction({
     const scope = { context, cluster: clusterNamed(context.inventory, name) }
     const found = await findRunningPatroni(scope)
     const warnings = await Promise.all(rebooting.map((host) => primariesOn(scope, host, found.running)))
-    return { states: statesOf(found), consequences: warnings.flat().slice(0, 50) }
+    const unchecked = consequence('warning', 'patroni-unchecked', rebooting.length > 0 && found.unknown)
+    return { states: statesOf(found), consequences: [...unchecked, ...warnings.flat().slice(0, 50)] }
   },
 })
 

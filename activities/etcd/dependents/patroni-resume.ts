@@ -149,7 +149,7 @@ function expectedServers(
 }
 
 function adviceFor(cluster: string, now: PatroniCluster, why: string): string {
-  const problem = `Patroni cluster ${patroniName(now)} has no primary. ${why}`
+  const problem = `Patroni cluster ${patroniName(now)} has no leader. ${why}`
   if (!isHeld(now)) return problem
   const command = commandText({ runbook: 'etcd-resume-patroni', cluster })
   return `${problem} Start Patroni on every server, or restart it if it cannot reach etcd, then run ${command}. To choose a server and give up the rows that it lacks, add -i primary=NAME.`

@@ -4,6 +4,7 @@ import type { ClusterScope } from '../host/etcd-host.ts'
 import { readLeased } from '../leases/census.ts'
 import { patroniConfigIn } from '../patroni/config-file.ts'
 import { missingFile, readHostFile } from './host-file.ts'
+import { findServingEndpoint } from '../inspect/serving-endpoint.ts'
 
 /** Reads the configuration of each Patroni server in the inventory. `why` is set instead if that is not possible. */
 export const readDeclared = ({ context, cluster }: ClusterScope, files = cluster.after.patroni ?? []) =>
@@ -27,17 +28,16 @@ export type DeclaredServer = Awaited<ReturnType<typeof readDeclared>>[number]
 
 /** Finds the running Patroni clusters by their keys. `unknown` is set if that is not possible. */
 export async function findRunningPatroni({ context, cluster }: ClusterScope) {
-  const { signal } = context
-  const serving = Object.values(cluster.members).map(async (host) => {
-    const endpoint = context.cluster(cluster.name).endpoint(host)
-    await endpoint.readThroughQuorum({ signal })
-    return endpoint
-  })
-  const endpoint = await Promise.any(serving).catch(() => undefined)
-  const read = endpoint
-    ? await attempt(() => readLeased(endpoint.keyspace(signal)))
-    : { why: 'No member serves reads.' }
-  return 'why' in read
-    ? { endpoint, running: [], unknown: `Could not check whether Patroni uses ${cluster.name}: ${read.why}` }
-    : { endpoint, running: read.value.patroni, unknown: '' }
+  const find = async () => {
+    const endpoint = await findServingEndpoint(context, cluster.name, Object.values(cluster.members))
+    return { endpoint, running: (await readLeased(endpoint.keyspace(context.signal))).patroni, unknown: '' }
+  }
+  // An election can fail the first try.
+  const read = await attempt(() => find().catch(find))
+  if ('value' in read) return read.value
+  return {
+    endpoint: undefined,
+    running: [],
+    unknown: `Could not check whether Patroni uses ${cluster.name}: ${read.why}`,
+  }
 }

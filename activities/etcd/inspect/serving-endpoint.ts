@@ -15,6 +15,15 @@ export async function findHealthyEndpoint(context: ActionContext, name: string):
   const hosts = Object.values(clusterNamed(context.inventory, name).members).filter(
     (host) => !wrong.has(host),
   )
+  return findServingEndpoint(context, name, hosts)
+}
+
+/** Returns the first of these members that serves a quorum read. Throws `ActionError` if there is none. */
+export function findServingEndpoint(
+  context: ActionContext,
+  name: string,
+  hosts: readonly string[],
+): Promise<EtcdEndpoint> {
   const answers = hosts.map(async (host) => {
     const endpoint = context.cluster(name).endpoint(host)
     await endpoint.readThroughQuorum({ signal: context.signal })

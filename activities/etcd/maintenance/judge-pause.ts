@@ -1,7 +1,7 @@
 import { durationText } from '../../../dsl/util/duration.ts'
 import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
 
-/** What was measured on a member. */
+/** The measurements of one member. */
 export interface PauseEvidence {
   readonly inUseBytes: number
   /** How long the member took to read its whole database. Undefined if it did not respond. */

@@ -168,7 +168,7 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   /** True if it has no configuration file, or one that describes no member, as after an installation. */
   readonly unconfigured?: boolean
   readonly setup?: HostSetup
-  /** What a spare lacks and no run would supply, one message each. */
+  /** The spare's missing prerequisites that no run installs, one message each. */
   readonly spareProblems?: readonly string[]
   /** The errors of the checks that failed, by check. */
   readonly failed?: Readonly<Partial<Record<'service' | 'settings' | 'setup', string>>>

@@ -91,7 +91,7 @@ async function observeOnce(scope: ClusterScope, { hash, details, setup }: Parts)
     ...(patroni && { patroni }),
     certificates: own.certificates,
     moves: details ? await findMoves(scope, { etcd, hosts }) : [],
-    unknown: [members, own, ...hosts, network, ...running].flatMap(({ unknown }) => unknown),
+    unknown: [members, own, ...hosts, network, ...running, patroni].flatMap((part) => part?.unknown ?? []),
   }
 }
 

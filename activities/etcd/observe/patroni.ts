@@ -3,17 +3,28 @@ import { findRunningPatroni } from '../dependents/patroni-servers.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
 import { readHolds } from '../patroni/hold.ts'
 import { patroniName } from '../patroni/state.ts'
+import { findServingEndpoint } from '../inspect/serving-endpoint.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 export type ObservedPatroni = Awaited<ReturnType<typeof observePatroni>>
 
-/** Returns the Patroni clusters that could be found. An empty list does not prove that there are none. */
+/** Returns the Patroni clusters that could be found, and the checks that failed. */
 export async function observePatroni(scope: ClusterScope) {
-  const { endpoint, running } = await findRunningPatroni(scope)
-  const holds = endpoint && (await attempt(() => readHolds(endpoint.keyspace(scope.context.signal))))
+  const { context, cluster } = scope
+  const [{ running, unknown }, holds] = await Promise.all([
+    findRunningPatroni(scope),
+    attempt(async () => {
+      const endpoint = await findServingEndpoint(context, cluster.name, Object.values(cluster.members))
+      return readHolds(endpoint.keyspace(context.signal))
+    }),
+  ])
   return {
+    unknown: problemsOf(
+      unknown || ('why' in holds && `Could not check whether Patroni is on hold: ${holds.why}`),
+    ),
     scopes: running.map(patroniName),
     servers: running.flatMap(({ servers }) => servers.map(({ name }) => name)),
-    declared: scope.cluster.after.patroni?.length ?? 0,
-    held: holds && 'value' in holds ? holds.value.filter(({ isActive }) => isActive).map(patroniName) : [],
+    declared: cluster.after.patroni?.length ?? 0,
+    held: 'value' in holds ? holds.value.filter(({ isActive }) => isActive).map(patroniName) : [],
   }
 }

@@ -10,7 +10,14 @@ const server = (name: string, more: Partial<PatroniServer> = {}): PatroniServer 
 
 test.each<[string, Partial<PatroniServer>, Partial<PatroniServer> | undefined, string]>([
   ['a running primary', { isPrimary: true }, { position: 101 }, 'running a'],
-  ['a running primary whose replica is missing', { isPrimary: true }, undefined, 'running a'],
+  ['a running primary whose replica is missing', { isPrimary: true }, undefined, 'missing'],
+  [
+    'a running primary whose replica is stopped',
+    { isPrimary: true },
+    { isRunning: false, timeline: 0 },
+    'missing',
+  ],
+  ['a running primary with no known timeline', { isPrimary: true, timeline: 0 }, { timeline: 0 }, 'missing'],
   ['a primary that was superseded', { isPrimary: true }, { timeline: 3 }, 'conflicting'],
   ['two primaries', { isPrimary: true }, { isPrimary: true }, 'conflicting'],
   ['a missing server', {}, undefined, 'missing'],

@@ -7,27 +7,20 @@ export type PrimaryChoice =
   | { readonly is: 'missing' | 'stopped' | 'conflicting'; readonly why: string }
 
 /** Returns the servers in `expected` that have not registered. */
-export function missingServers(expected: readonly string[], servers: readonly PatroniServer[]): string[] {
+function missingServers(expected: readonly string[], servers: readonly PatroniServer[]): string[] {
   const present = new Set(servers.map(({ name }) => slotOf(name)))
   return expected.filter((name) => !present.has(slotOf(name)))
 }
 
 /**
- * Chooses the primary from what the servers have reported since a restore. A running primary keeps its role unless
- * another server has been promoted after it. A replica is chosen only if every server is known to have no later WAL.
+ * Chooses the primary once every server has reported its position. A running primary keeps its role unless another
+ * server has been promoted after it. Otherwise, a replica is chosen if no server has later WAL.
  */
 export function choosePrimary(expected: readonly string[], servers: readonly PatroniServer[]): PrimaryChoice {
   const timeline = Math.max(...servers.map((one) => one.timeline))
   const primaries = servers.filter(({ isPrimary }) => isPrimary)
   const [primary] = primaries
   if (primaries.length > 1) return { is: 'conflicting', why: `${namesOf(primaries)} all run as primaries.` }
-  if (primary)
-    return primary.timeline === timeline
-      ? { is: 'running', server: primary }
-      : {
-          is: 'conflicting',
-          why: `${primary.name} runs as the primary, but another server has a later timeline.`,
-        }
   const missing = missingServers(expected, servers)
   if (servers.length === 0) return { is: 'missing', why: 'No server has registered in the restored etcd.' }
   if (missing.length > 0)
@@ -36,8 +29,19 @@ export function choosePrimary(expected: readonly string[], servers: readonly Pat
       why: `${listed(missing, 10)} did not register in the restored etcd, and may have the newest rows.`,
     }
   const stopped = servers.filter((one) => !one.isRunning || one.timeline === 0 || one.position === 0)
+  // Starting a server means ending the pause, which would demote a running primary.
   if (stopped.length > 0)
-    return { is: 'stopped', why: `PostgreSQL on ${namesOf(stopped)} reports no WAL position.` }
+    return {
+      is: primary ? 'missing' : 'stopped',
+      why: `PostgreSQL on ${namesOf(stopped)} reports no WAL position.`,
+    }
+  if (primary)
+    return primary.timeline === timeline
+      ? { is: 'running', server: primary }
+      : {
+          is: 'conflicting',
+          why: `${primary.name} runs as the primary, but another server has a later timeline.`,
+        }
   const position = Math.max(...servers.map((one) => one.position))
   const newest = servers.filter((one) => one.timeline === timeline && one.position === position)
   if (newest.length === 0)

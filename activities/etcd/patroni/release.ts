@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ActionError } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { Keyspace } from '../client/keyspace.ts'
-import { choosePrimary, missingServers, positionsText } from './choose-primary.ts'
+import { choosePrimary, positionsText } from './choose-primary.ts'
 import { type Hold, isHeld, pauseWrite, releaseWrites } from './hold.ts'
 import { type PatroniCluster, patroniName, type PatroniServer, primaryOf, readPatroni } from './state.ts'
 
@@ -67,10 +67,7 @@ async function awaitChoice(releasing: Releasing): Promise<Chosen> {
     const isComplete = waitedMs > ttl * 1000
     // A server reports once per loop, and its position rises for as long as it replays its WAL.
     const isSteady = Date.now() - last.sinceMs > (loopSeconds + 2) * 1000
-    const isDue =
-      choice.is === 'running'
-        ? isComplete || missingServers(expected, servers).length === 0
-        : isComplete && isSteady && !hold.wasPaused
+    const isDue = choice.is === 'running' || (isComplete && isSteady && !hold.wasPaused)
     if ('server' in choice && isDue) return { cluster, server: choice.server }
     if (isComplete && hold.wasPaused)
       return { cluster, why: 'The cluster was already paused in the restored data.' }

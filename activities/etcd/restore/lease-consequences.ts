@@ -8,7 +8,7 @@ import type { RecoveryFigures, RecoveryQuestion } from './figures.ts'
 const onHold =
   "its leader lock is taken over, its member, sync and failover keys are deleted, and it is paused until its servers have reported. A running primary keeps its role. Otherwise the server that has all rows is promoted, or nobody if that cannot be determined. Patroni's dynamic configuration reverts to the restored one."
 
-/** Says what a restore does to locks. Until the data has been read, the figures are those of the latest backup. */
+/** Lists a restore's effects on locks. Until the data has been read, the figures are those of the latest backup. */
 export function consequencesForLeases(
   { choice, plan, replaced, sent }: RecoveryQuestion,
   { mayLoseWrites, replacesLeases }: RecoveryFigures,

@@ -4,7 +4,7 @@ import type { Observation } from '../observe/observation.ts'
 
 export function judgePatroni({ patroni }: Pick<Observation, 'patroni'>): readonly RuleFinding[] {
   if (!patroni) return []
-  const { held, ...seen } = patroni
+  const { held, unknown: _reportedElsewhere, ...seen } = patroni
   return [
     ...(held.length > 0 ? [found('patroni-on-hold', { scopes: held }, run('etcd-resume-patroni'))] : []),
     ...(seen.servers.length > seen.declared ? [upkeep(found('patroni-undeclared', seen))] : []),
