@@ -23,6 +23,7 @@ const product = [
   'worker',
   'client',
   'chatops',
+  'console',
   'cli',
   'scripts',
 ]

@@ -93,13 +93,17 @@ export async function createSchedule(
   }
 }
 
-/** Lists the schedules of the connection's task queue, sorted by name. */
-export async function listSchedules(connection: TemporalConnection): Promise<readonly ScheduleView[]> {
+/** Lists the schedules of the connection's task queue, or only those of one cluster, sorted by name. */
+export async function listSchedules(
+  connection: TemporalConnection,
+  only?: string,
+): Promise<readonly ScheduleView[]> {
   return connection.ask(async () => {
     const found: ScheduleView[] = []
     for await (const { scheduleId, memo = {}, state, info } of connection.client.schedule.list()) {
       const { runbook, by, cluster, signer, everyMs, cron, taskQueue = defaultTaskQueue } = memo
       if (!scheduleId.startsWith(prefix) || taskQueue !== connection.taskQueue) continue
+      if (only !== undefined && cluster !== only) continue
       const last = info.recentActions.at(-1)?.action.workflow.workflowId
       const lastRun = last === undefined ? undefined : await summarizeRun(connection, last)
       const next = info.nextActionTimes[0]?.getTime()

@@ -1,46 +1,133 @@
-import { expect, test } from '@jest/globals'
-import { openSqliteStore } from '../audit/record/sqlite.ts'
-import type { NewEvent } from '../audit/record/event.ts'
-import { eventHeader } from '../audit/record/from-run.ts'
+import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { html, markupText } from '../audit/report/markup.ts'
 import { queryOf } from '../audit/site/request.ts'
-import { inspection } from '../dsl/policy/permit.ts'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import type { Cluster } from '../dsl/inventory/inventory.ts'
+import { inspection } from '../test/support/samples/record.ts'
+import { sampleLog, type SampleRun } from '../test/support/samples/runs.ts'
+import { clusterPage } from './cluster-page.ts'
+import { statusOf } from './cluster-status.ts'
 import { clustersPage } from './clusters-page.ts'
+import { readStoredState, runsConsidered } from './observation.ts'
+import { readinessOf } from './readiness.ts'
 import type { Visit } from './visit.ts'
 
-/** Renders the page after an inspection that reported this many findings. */
-async function pageWith(count: number): Promise<string> {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-console-'))
-  const store = openSqliteStore(join(directory, 'audit.db'))
-  try {
-    const run = { id: 'inspect', key: 'inspect' }
-    const began = { runbook: inspection, cluster: 'demo', program: await store.putBlob(Buffer.from('{}')) }
-    const output = { etcd: {}, findings: Array.from({ length: count }, () => ({ message: 'A finding.' })) }
-    await store.append([
-      { ...eventHeader(run, 'began'), name: 'run.began', data: began },
-      { ...eventHeader(run, 'survey'), name: 'action.done', action: 'etcd.survey', data: { output } },
-    ] as unknown as NewEvent[])
-    const { content } = await clustersPage({
-      store,
-      inventory: { clusters: { demo: { name: 'demo', members: {} } } },
-      fields: queryOf(new URLSearchParams()),
-      files: { programs: async () => new Map() },
-      connection: { taskQueue: 'quorate', ask: async () => [] },
-      may: () => true,
-    } as unknown as Visit)
-    return markupText(html`${content}`)
-  } finally {
-    await store.close()
-    rmSync(directory, { recursive: true })
-  }
-}
+let log: ReturnType<typeof sampleLog>
+beforeEach(() => void (log = sampleLog()))
+afterEach(() => log.close())
 
-test.each([
-  [6, 'The check reported 1 more finding.'],
-  [7, 'The check reported 2 more findings.'],
-])('a cluster with %i findings shows five and counts the others', async (count, text) => {
-  expect(await pageWith(count)).toContain(text)
+const nowMs = Date.now()
+const ago = (seconds: number) => nowMs - seconds * 1000
+const iso = (seconds: number) => new Date(ago(seconds)).toISOString()
+const clusterNamed = (name: string) => ({ name, members: {}, spares: [] }) as unknown as Cluster
+const run = (runbook: string, seconds: number, outcome: SampleRun['outcome'] = 'done') => ({
+  runbook,
+  atMs: ago(seconds),
+  steps: { any: {} },
+  outcome,
+})
+const ranges = [
+  { from: iso(900), until: iso(600) },
+  { from: iso(400), until: iso(400) },
+  { from: iso(300), until: iso(9) },
+]
+const backups = {
+  timelines: [{ id: 't1', state: 'current', members: [], restore: null, ranges }],
+  unknown: [] as string[],
+}
+const check = (seconds: number, healthy = true, listing = backups): SampleRun => ({
+  ...run('etcd-inspect', seconds),
+  steps: {
+    'etcd.survey': {
+      etcd: {
+        ...(inspection({ a: { host: 'h1' } }) as object),
+        healthy,
+        quorumLives: healthy ? 'yes' : 'no',
+      },
+      next: { kind: 'none' },
+    },
+    'backup.timelines': listing,
+  },
+})
+const visitOf = (names: string[]) =>
+  ({
+    store: log.store,
+    inventory: { clusters: Object.fromEntries(names.map((name) => [name, clusterNamed(name)])) },
+    fields: queryOf(new URLSearchParams()),
+    files: { programs: async () => new Map() },
+    connection: { taskQueue: 'quorate', ask: async () => [] },
+    may: (_ability: string, { clusters }: { clusters?: string[] }) => !clusters?.includes('secret'),
+    require: () => undefined,
+  }) as unknown as Visit
+
+test.each<[string, string, SampleRun[]]>([
+  ['unchecked', 'unlisted', []],
+  ['healthy', 'untested', [check(5)]],
+  ['healthy', 'untested', [check(9), run('etcd-recover', 3, 'planned'), run('etcd-inspect', 2, 'open')]],
+  ['healthy', 'yes', [check(9), run('etcd-backup-drill', 3)]],
+  ['wasHealthy', 'untested', [check(25), run('etcd-backup-drill', 1e7)]],
+  ['outdated', 'unlisted', [check(1e5)]],
+  ['outdated', 'untested', [check(9), run('etcd-migrate-node', 3, 'failed')]],
+  ['outdated', 'untested', [check(9, false), run('etcd-recover', 3)]],
+  ['quorumLost', 'untested', [check(9, false), run('etcd-recover', 3, 'failed')]],
+  ['quorumLost', 'untested', [check(9), { ...check(5, false), runbook: 'quorateIncident' }]],
+  ['backupFailed', 'untested', [check(9), run('etcd-backup', 3, 'failed')]],
+  [
+    'drillFailed',
+    'drillFailed',
+    [check(9), run('etcd-backup-drill', 30), run('etcd-backup-drill', 3, 'rolledBack')],
+  ],
+  [
+    'healthy',
+    'yes',
+    [check(9), run('etcd-backup-drill', 30), { ...run('etcd-backup-drill', 3, 'failed'), steps: {} }],
+  ],
+  [
+    'backupBroken',
+    'damaged',
+    [
+      check(5),
+      run('etcd-backup-drill', 30),
+      {
+        ...run('etcd-recover', 9, 'failed'),
+        steps: { 'recover.survey': { backups: [{ state: 'broken' }] } },
+      },
+    ],
+  ],
+  ['noBackup', 'no', [check(5, true, { timelines: [], unknown: [] })]],
+  ['healthy', 'unreadable', [check(5, true, { timelines: [], unknown: ['h4 is unreachable.'] })]],
+])('status %s and readiness %s (%#)', async (status, readiness, runs) => {
+  for (const one of runs) await log.add(one)
+  const cluster = clusterNamed('demo')
+  const state = await readStoredState(log.store, cluster, await log.store.recentRuns(runsConsidered))
+  expect([statusOf(cluster, state, [], nowMs), readinessOf(state, nowMs)]).toEqual([status, readiness])
+})
+
+test('200 clusters are on one page, trouble first, with ages and without a request for a check', async () => {
+  const names = Array.from({ length: 200 }, (_, index) => `c${index}`)
+  await Promise.all(names.map((cluster) => log.add({ ...check(600, cluster !== 'c150'), cluster })))
+  const page = markupText(html`${(await clustersPage(visitOf([...names, 'secret']))).content}`)
+  const shown = [...page.matchAll(/href="\/clusters\/(\w+)"/g)].map(([, name]) => name)
+  expect([shown.length, shown[0], page.match(/>1\d min ago</g)?.length]).toEqual([200, 'c150', 200])
+  expect(page).not.toMatch(/data-stale|good/)
+})
+
+test('every link on the axis is a restorable time, and each range has one', async () => {
+  await log.add(check(5))
+  const page = markupText(html`${(await clusterPage(visitOf(['demo']), 'demo')).content}`)
+  const times = [...page.matchAll(/input\.time=([^"&]+)/g)].map(([, time = '']) =>
+    Date.parse(decodeURIComponent(time)),
+  )
+  const places = times.map((ms) =>
+    ranges.findIndex(({ from, until }) => Date.parse(from) <= ms && ms <= Date.parse(until)),
+  )
+  expect(new Set(places)).toEqual(new Set([0, 1, 2]))
+})
+
+test('a check that no worker answers is shown, and is not started again', async () => {
+  await log.add(check(100))
+  const answers = [[{ id: 'etcd-inspect-demo-abc', runbook: 'etcd-inspect', startedMs: ago(40) }], []]
+  const visit = { ...visitOf(['demo']), connection: { ask: async () => answers.shift() } } as unknown as Visit
+  const page = markupText(html`${(await clusterPage(visit, 'demo')).content}`)
+  expect(page).toContain('/live/etcd-inspect-demo-abc')
+  expect(page).not.toMatch(/data-stale|good/)
 })

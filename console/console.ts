@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener } from 'node:http'
 import { StoreError } from '../audit/record/store.ts'
-import { html } from '../audit/report/markup.ts'
+import { html, type Content } from '../audit/report/markup.ts'
 import { errorPage, type Frame, framed, page, recordLinks } from '../audit/site/frame.ts'
 import { parseRequest, type Query, queryOf, type SiteRequest } from '../audit/site/request.ts'
 import type { SiteFile, SiteResponse } from '../audit/site/response.ts'
@@ -8,20 +8,26 @@ import { listenerOf, notFound, readRecordPage, refused } from '../audit/site/sit
 import { NoSuchRun, Rejected, Unreachable } from '../client/errors.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { catalogueId, runPage } from '../views/pages/run-page.ts'
-import { checkCluster, clustersPage } from './clusters-page.ts'
+import { clustersPage } from './clusters-page.ts'
 import { formPage, runbooksPage } from './form-page.ts'
 import { redirect, type Session, session } from './login.ts'
 import { beginPlan, planPage, startPlanned } from './plan-page.ts'
 import { decideOnRun, livePage } from './run-page.ts'
 import { script } from './script.ts'
 import { beginVisit, Forbidden, type Visit, type ConsoleParts } from './visit.ts'
-import { waitingPage } from './waiting-page.ts'
+import { waitingPage, waitingCount } from './waiting-page.ts'
+import { checkCluster, clusterPage } from './cluster-page.ts'
+import { live } from './markup.ts'
+
+/** `waiting` is the count for the navigation. */
+type ConsoleResponse = SiteResponse & { readonly waiting?: Content }
 
 type Handler = (visit: Visit, name: string) => Promise<SiteResponse>
 
 /** The console's routes. `*` matches a name. All other paths are audit log pages. */
 const routes: ReadonlyMap<string, Handler> = new Map([
   ['GET ', homePage],
+  ['GET clusters/*', clusterPage],
   ['POST clusters/*', checkCluster],
   ['GET runbooks', runbooksPage],
   ['GET runbooks/*', formPage],
@@ -57,15 +63,15 @@ export const createConsole = (parts: ConsoleParts): RequestListener =>
     if (method === 'POST' && headers.origin !== origin)
       return refused(403, 'This request did not come from a console page. Nothing was changed.')
     const person = parts.login.cookies.read(request, 'session', session)
-    const answer = await answerTo(parts, request, person).catch(refusalPage)
-    return 'title' in answer ? framed(answer, frameOf(parts, person)) : answer
+    const answer: ConsoleResponse = await answerTo(parts, request, person).catch(refusalPage)
+    return 'title' in answer ? framed(answer, { ...frameOf(parts, person, answer.waiting), url }) : answer
   })
 
 async function answerTo(
   parts: ConsoleParts,
   request: IncomingMessage,
   person: Session | undefined,
-): Promise<SiteResponse> {
+): Promise<ConsoleResponse> {
   const { login } = parts
   const [parsed, isPost] = [parseRequest(request), request.method === 'POST']
   if (parsed === undefined) return notFound
@@ -78,12 +84,14 @@ async function answerTo(
         ? redirect('/')
         : page('Logged out', html`<p><a href="/">Log in again</a></p>`)
   if (parsed.path[0] === 'favicon.ico') return { status: 204, type: 'image/x-icon', body: '' }
-  if (person !== undefined)
-    return route(
-      await beginVisit(parts, person, isPost ? await readForm(request) : parsed.query),
-      isPost,
-      parsed,
-    )
+  if (person !== undefined) {
+    const visit = await beginVisit(parts, person, isPost ? await readForm(request) : parsed.query)
+    const [answer, waiting] = await Promise.all([
+      route(visit, isPost, parsed),
+      !isPost && waitingCount(visit),
+    ])
+    return { ...answer, waiting }
+  }
   if (!isPost && request.headers['x-live'] === undefined) return login.challenge(request.url ?? '/')
   return errorPage(
     401,
@@ -130,16 +138,16 @@ function refusalPage(error: unknown): SiteResponse {
   throw error
 }
 
-const frameOf = ({ ui, connection }: ConsoleParts, person: Session | undefined): Frame => ({
+const frameOf = ({ ui, connection }: ConsoleParts, person: Session | undefined, waiting: Content): Frame => ({
   name: 'Quorate',
   script,
   links: person
     ? [
         ['Clusters', '/'],
-        ['Waiting for me', '/waiting'],
+        ['Waiting for me', '/waiting', live('count', waiting)],
         ['Runbooks', '/runbooks'],
-        ...recordLinks.slice(0, 2),
-        ...(ui ? [['Temporal', runPage(ui, catalogueId(connection.taskQueue))] as const] : []),
+        ...recordLinks,
+        ...(ui ? [['Temporal UI', runPage(ui, catalogueId(connection.taskQueue))] as const] : []),
       ]
     : [],
   aside: person && html`<form method="post" action="/logout"><button>Log out ${person.name}</button></form>`,

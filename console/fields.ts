@@ -7,6 +7,7 @@ import { valueText } from '../dsl/program/value-text.ts'
 import { own } from '../dsl/util/json.ts'
 import { labelOf } from '../views/run/outputs.ts'
 import { flag } from './markup.ts'
+import { inlineHtml } from '../audit/report/prose.ts'
 
 /** Renders form fields for runbook inputs, and reads the inputs from a submitted form. */
 
@@ -61,8 +62,9 @@ export function fieldOf(
   const [name, { type, pick, description }] = [fieldName(input), spec]
   const value = given.all(name).length > 0 ? given.all(name).filter(Boolean).join(',') : presetOf(spec)
   const options = optionsOf(spec, inventory, cluster)
-  const label = `${labelOf(input)}${pick === 'time' ? ' (UTC)' : ''}${isRequired(spec) ? ' (required)' : ''}`
-  const about = html`<p class="note" id="${name}.about">${description}</p>`
+  const label = `${labelOf(input)}${pick === 'time' ? ' (UTC)' : ''}`
+  const mark = isRequired(spec) && html` <span class="badge active">required</span>`
+  const about = html`<p class="note" id="${name}.about">${inlineHtml(description)}</p>`
   const common = html`id="${name}" name="${name}" aria-describedby="${name}.about"
   ${flag(isRequired(spec), html`required`)}`
   // A required list does not get checkboxes, because the order of its items may matter.
@@ -73,7 +75,7 @@ export function fieldOf(
       value.split(',').every((one) => one === '' || options.some(([known]) => known === one)))
   )
     return html`<fieldset class="field" aria-describedby="${name}.about">
-      <legend>${label}</legend>
+      <legend>${label}${mark}</legend>
       <input type="hidden" name="${name}" value="" />
       ${options.map(([one, text]) => html`<label class="option"><input type="checkbox" name="${name}" value="${one}" ${flag(value.split(',').includes(one), html`checked`)} />${text}</label>`)}
       ${about}
@@ -100,7 +102,7 @@ export function fieldOf(
     (options && type !== 'hosts'
       ? select(options, value, common)
       : pick === 'time'
-        ? html`<input ${common} type="datetime-local" step="1" value="${value.replace(/(\.\d+)?Z$/, '')}" />`
+        ? timeControl(name, value)
         : html`<input
             ${common}
             value="${value}"
@@ -109,7 +111,29 @@ export function fieldOf(
             spellcheck="false"
             ${flag(type === 'integer', html`inputmode="numeric"`)}
           />`)
-  return html`<div class="field"><label for="${name}">${label}</label>${control}${about}</div>`
+  return html`<div class="field"><label for="${name}">${label}${mark}</label>${control}${about}</div>`
+}
+
+/** Offers a date picker, and a text field for the values that a picker cannot hold. */
+function timeControl(name: string, value: string): Markup {
+  const [, picked = ''] = /^(\d{4}-\d\d-\d\dT[\d:.]+)Z?$/.exec(value) ?? []
+  return html`<div class="pair">
+    <input
+      id="${name}"
+      name="${name}"
+      aria-describedby="${name}.about"
+      type="datetime-local"
+      step="${picked.includes('.') ? 0.001 : 1}"
+      value="${picked}"
+    />
+    <input
+      name="${name}"
+      aria-label="Or type a value"
+      placeholder="or type one instead"
+      autocomplete="off"
+      value="${picked === '' && value}"
+    />
+  </div>`
 }
 
 /**
@@ -118,7 +142,11 @@ export function fieldOf(
  */
 export function valueIn(fields: Query, input: string, spec: InputSpec): Json | undefined {
   const all = fields.all(fieldName(input))
-  const text = all.filter(Boolean).join(',')
+  // A typed time replaces a picked one.
+  const text = all
+    .filter(Boolean)
+    .slice(spec.pick === 'time' ? -1 : 0)
+    .join(',')
   if (all.length === 0 || text === presetOf(spec)) return undefined
   if (text === '') return spec.type === 'list' ? [] : spec.type === 'string' ? '' : undefined
   return spec.pick === 'time' && /T[\d:.]+$/.test(text) ? `${text}Z` : text

@@ -6,14 +6,21 @@ import type { Program } from '../dsl/program/program.ts'
 import { bySituation } from '../dsl/program/situations.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { withCluster } from '../views/run/run.ts'
-import { fieldName, fieldOf, isRequired } from './fields.ts'
+import { fieldName, fieldOf, isRequired, valueIn } from './fields.ts'
 import { hidden } from './markup.ts'
 import type { Visit } from './visit.ts'
+import { proseHtml } from '../audit/report/prose.ts'
 
 const clusterField = fieldName('cluster')
 
 export const withClusterField = (path: string, cluster: string | undefined): string =>
   cluster === undefined ? path : `${path}?${clusterField}=${encodeURIComponent(cluster)}`
+
+/** Returns the address of a runbook's form, with these inputs filled in. */
+export function formPath(runbook: string, inputs: Readonly<Record<string, string>>): string {
+  const fields = Object.entries(inputs).map(([name, value]): [string, string] => [fieldName(name), value])
+  return `${consolePage('', 'runbooks', runbook)}?${new URLSearchParams(fields).toString()}`
+}
 
 /** Renders the runbooks that the user can plan, grouped by situation. */
 export async function runbooksPage({ files, fields, may }: Visit): Promise<Page> {
@@ -23,14 +30,23 @@ export async function runbooksPage({ files, fields, may }: Visit): Promise<Page>
     may('plan', { runbook: name, clusters: cluster === undefined ? undefined : [cluster] }),
   )
   const entry = ({ name, title }: Program) =>
-    html`<a href="${withClusterField(consolePage('', 'runbooks', name), cluster)}">${title}</a>
-      <span class="aside mono">${name}</span>`
+    html`<li>
+      <a href="${withClusterField(consolePage('', 'runbooks', name), cluster)}">${title}</a>
+      <div class="under mono">${name}</div>
+    </li>`
   return page(withCluster('Runbooks', cluster), [
     permitted.length === 0 && html`<p>The policy does not allow you to plan any runbooks here.</p>`,
-    bySituation(permitted).map(([situation, some]) => [
-      html`<h2>${situation}</h2>`,
-      listHtml(some.map(entry)),
-    ]),
+    html`<div class="grid">
+      ${bySituation(permitted).map(
+        ([situation, some]) =>
+          html`<div class="card">
+            <h2>${situation}</h2>
+            <ul class="links">
+              ${some.map(entry)}
+            </ul>
+          </div>`,
+      )}
+    </div>`,
   ])
 }
 
@@ -41,10 +57,11 @@ export const noSuchRunbook = (name: string): Page =>
     `Runbook “${name}” does not exist or has errors. Use \`quorate runbooks\` to list all runbooks.`,
   )
 
-/** Renders a runbook's form. The cluster is chosen first, because members and hosts depend on it. */
+/** Renders a runbook's form. The cluster is chosen first, because members and hosts depend on it. `unanswered` is a choice that was left empty. */
 export async function formPage(
   { files, fields, inventory, may, require }: Visit,
   name: string,
+  unanswered?: string,
 ): Promise<Page> {
   const program = (await files.programs()).get(name)
   if (program === undefined) return noSuchRunbook(name)
@@ -57,7 +74,7 @@ export async function formPage(
   const cluster = hasCluster
     ? (clusters.length === 1 ? clusters : clusters.filter((one) => one === fields.text(clusterField)))[0]
     : undefined
-  const about = html`<p>${program.description}</p>`
+  const about = proseHtml(program.description)
   if (hasCluster && cluster === undefined)
     return page(program.title, [
       about,
@@ -68,24 +85,42 @@ export async function formPage(
     ])
   const inputs = Object.entries(program.inputs).filter(([input]) => !hasCluster || input !== 'cluster')
   const isFirst = ([input, spec]: (typeof inputs)[number]) =>
-    isRequired(spec) || spec.pick === 'time' || fields.text(fieldName(input)) !== undefined
+    isRequired(spec) || spec.pick === 'time' || valueIn(fields, input, spec) !== undefined
   const fieldsOf = (some: typeof inputs) =>
     some.map(([input, spec]) => fieldOf(input, spec, inventory, cluster ?? '', fields))
-  const others = inputs.filter((one) => !isFirst(one))
-  return page(withCluster(program.title, cluster), [
-    about,
-    html`<form method="post" action="${path}">
-      ${hidden({ [clusterField]: cluster })} ${fieldsOf(inputs.filter(isFirst))}
-      ${
-        others.length > 0 &&
-        html`<details>
-          <summary>More inputs</summary>
-          ${fieldsOf(others)}
-        </details>`
-      }
-      <div class="actions">
-        <button class="main">Plan</button> <span class="note">Planning does not change anything.</span>
-      </div>
-    </form>`,
-  ])
+  const single = inputs.filter(([, { choice }]) => choice === undefined)
+  const others = single.filter((one) => !isFirst(one))
+  const choices = [...new Set(inputs.flatMap(([, { choice }]) => choice ?? []))].map(
+    (heading) =>
+      html`<fieldset class="choice">
+        <legend>${heading} <span class="badge active">one is required</span></legend>
+        ${heading === unanswered && html`<p class="box bad" role="alert">Fill in one of these fields.</p>`}
+        ${fieldsOf(inputs.filter(([, { choice }]) => choice === heading))}
+      </fieldset>`,
+  )
+  return page(
+    withCluster(program.title, cluster),
+    [
+      html`<div class="beside">
+        <form class="card" method="post" action="${path}">
+          ${hidden({ [clusterField]: cluster })} ${choices} ${fieldsOf(single.filter(isFirst))}
+          ${
+            others.length > 0 &&
+            html`<details>
+              <summary>More inputs</summary>
+              ${fieldsOf(others)}
+            </details>`
+          }
+          <div class="actions">
+            <button class="main">Plan</button> <span class="note">Planning does not change anything.</span>
+          </div>
+        </form>
+        <div class="muted">
+          <h2>About this runbook</h2>
+          ${about}
+        </div>
+      </div>`,
+    ],
+    unanswered === undefined ? 200 : 422,
+  )
 }

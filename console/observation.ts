@@ -1,41 +1,147 @@
 import { z } from 'zod'
-import type { Store } from '../audit/record/store.ts'
+import { readers } from '../audit/plugins.ts'
+import type { Archive } from '../audit/record/archive.ts'
+import type { RecentRun } from '../audit/record/store.ts'
+import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { membersIn } from '../dsl/inventory/member-status.ts'
+import { incidentWorkflow } from '../dsl/program/incident.ts'
+import { isInspection, systemOf } from '../dsl/systems.ts'
+import { own, recordOf } from '../dsl/util/json.ts'
 import { diagnosisOf, statusIn } from '../views/diagnosis.ts'
 import { timelineView } from '../views/timelines.ts'
-import { systemOf } from '../dsl/systems.ts'
-import type { Cluster } from '../dsl/inventory/inventory.ts'
 
-const backups = z.object({ timelines: z.array(timelineView), unknown: z.array(z.string()) })
+/** Reads the stored results of a cluster's recent runs. The console itself never connects to a host. */
 
-export type RestorableTimes = z.output<typeof backups>
+/** The number of runs of each runbook to consider. The newest may be active, or may have failed. */
+export const runsConsidered = 5
 
-/** The results of a cluster's latest inspections. The console itself never connects to a host. */
-export type ClusterCheck = NonNullable<Awaited<ReturnType<typeof readObservation>>>
+/** Quorum can be lost at any moment, so only a very recent check is green. */
+export const greenMs = 20_000
 
-/** Reads the latest inspections from the audit log. Returns undefined if no inspection has a diagnosis. */
-export async function readObservation(store: Store, cluster: Cluster) {
+const listing = z.object({ timelines: z.array(timelineView), unknown: z.array(z.string()) })
+
+const verified = z.object({ backups: z.array(z.object({ state: z.string() })) })
+
+const details = z.object({
+  unknown: z.array(z.string()).catch([]),
+  warnings: z.array(z.string()).catch([]),
+  hosts: z
+    .array(
+      z.object({
+        host: z.string(),
+        reachable: z.boolean(),
+        why: z.string(),
+        version: z.string(),
+        freeBytes: z.number(),
+        certificates: z.array(z.object({ endsAt: z.string() })),
+      }),
+    )
+    .catch([]),
+})
+
+export type RestorableTimes = z.output<typeof listing> & { readonly atMs: number }
+export type ClusterCheck = ReturnType<typeof checkOf>
+export type StoredState = Awaited<ReturnType<typeof readStoredState>>
+
+/** `runs` are the cluster's recent runs, newest first. */
+export async function readStoredState(store: Archive, cluster: Cluster, runs: readonly RecentRun[]) {
   const { runbooks, actions } = systemOf(cluster)
-  const { runs } = await store.runs({ cluster: cluster.name, runbook: runbooks.inspect, limit: 5 })
-  let found: ReturnType<typeof checkOf> | undefined
-  let kept: RestorableTimes | undefined
-  for (const { run, workflow } of runs) {
-    for await (const { event } of store.events(run)) {
-      if (event.name !== 'action.done') continue
-      const { output } = event.data
-      kept ??= backups.safeParse(output).data
-      if (event.action === actions.diagnosis) found ??= checkOf(workflow, event.at, output)
+  const latest = async <Key extends keyof RunResults>(key: Key, runbook: string | undefined) => {
+    for (const run of runs.filter((one) => one.runbook === runbook)) {
+      const { [key]: found } = await readResults(store, run, actions.diagnosis)
+      if (found !== undefined) return found
     }
-    if (found && kept) break
+    return undefined
   }
-  return found && { ...found, backups: kept }
+  const checks = [await latest('check', runbooks.inspect), await latest('check', incidentWorkflow)]
+  const finished = runs
+    .flatMap((run) => (run.ended ? { ...run, ...run.ended } : []))
+    .toSorted((a, b) => b.atMs - a.atMs)
+  const changes = finished.filter(({ runbook }) => mayChange(cluster, runbook))
+  /** A run that was refused, for example because of a lock, says nothing about the backups. */
+  const lastOf = async (name?: string) => {
+    for (const run of finished.filter(
+      ({ runbook, outcome }) => runbook === name && outcome !== 'cancelled',
+    )) {
+      const { hasBegun, tookMs } = await readResults(store, run, actions.diagnosis)
+      if (hasBegun) return { ...run, tookMs }
+    }
+    return undefined
+  }
+  const backup = await lastOf(runbooks.backup)
+  let damage: RecentRun | undefined
+  for (const run of runs.filter(
+    ({ beganMs, ended }) =>
+      ended?.outcome !== 'done' && beganMs > (backup?.outcome === 'done' ? backup.atMs : 0),
+  ))
+    if (!isInspection(run.runbook) && (await readResults(store, run, actions.diagnosis)).sawDamage)
+      damage ??= run
+  return {
+    check: checks.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0],
+    restorable: await latest('restorable', runbooks.inspect),
+    snapshotMs: await latest('snapshotMs', runbooks.backup),
+    backup,
+    /** The run that has found a broken backup since the last good one was taken. */
+    damage,
+    drill: await lastOf(runbooks.drill),
+    /** The end of the last run that may have changed the cluster. */
+    changedMs: Math.max(0, ...changes.map(({ atMs }) => atMs)),
+    succeededMs: Math.max(0, ...changes.map(({ atMs, outcome }) => (outcome === 'done' ? atMs : 0))),
+  }
+}
+
+export const mayChange = (cluster: Cluster, runbook: string): boolean =>
+  !isInspection(runbook) &&
+  ![incidentWorkflow, ...Object.values(systemOf(cluster).runbooks)].includes(runbook)
+
+interface RunResults {
+  hasBegun?: true
+  tookMs?: number
+  sawDamage?: true
+  check?: ClusterCheck
+  restorable?: RestorableTimes
+  snapshotMs?: number | undefined
+}
+
+/** The results of finished runs never change. */
+const known = new Map<string, RunResults>()
+const mostKnown = 10_000
+
+async function readResults(store: Archive, { run, workflow, ended }: RecentRun, diagnosis: string) {
+  const results = known.get(run) ?? {}
+  if (known.has(run)) return results
+  for (const { name, action = '', at, data } of await store.eventsNamed(run, [
+    'action.begun',
+    'action.done',
+    'run.ended',
+  ])) {
+    if (name === 'action.begun') results.hasBegun = true
+    if (name === 'run.ended') results.tookMs = data.endedMs - data.startedMs
+    if (name !== 'action.done') continue
+    const atMs = Date.parse(at)
+    const times = listing.safeParse(data.output).data
+    const upkeep = readers.map((reader) => own(reader.upkeep ?? {}, action)).find(Boolean)
+    if (action === diagnosis) results.check = checkOf(workflow, atMs, data.output)
+    if (verified.safeParse(data.output).data?.backups.some(({ state }) => state === 'broken'))
+      results.sawDamage = true
+    if (times) results.restorable = { ...times, atMs }
+    if (upkeep?.kind === 'backup') results.snapshotMs = upkeep.read(recordOf(data.output))?.atMs
+  }
+  if (ended && known.set(run, results).size > mostKnown) known.delete(known.keys().next().value ?? '')
+  return results
 }
 
 /** `run` is the ID of the run that produced the survey. */
-function checkOf(run: string, at: string, survey: unknown) {
+function checkOf(run: string, atMs: number, survey: unknown) {
   const status = statusIn(survey)
-  /** How many more members the cluster can tolerate losing. Negative if too few members are known to be serving. */
-  const tolerance = z.number().safeParse(status['margin']).data
-  const members = membersIn(status) ?? []
-  return { run, atMs: Date.parse(at), diagnosis: diagnosisOf(survey, false), members, tolerance }
+  return {
+    run,
+    atMs,
+    diagnosis: diagnosisOf(survey, false),
+    members: membersIn(status) ?? [],
+    /** How many more members can fail. Negative if too few are known to be healthy. */
+    tolerance: z.number().safeParse(status['margin']).data,
+    isQuorumLost: status['quorumLives'] === 'no',
+    ...details.parse(recordOf(survey)),
+  }
 }

@@ -9,23 +9,23 @@ import { summarizeRun } from '../client/run.ts'
 import { startRun } from '../client/start-run.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { shownSteps } from '../dsl/program/shown-steps.ts'
-import type { Json } from '../dsl/util/json.ts'
+import { type Json, mapValues } from '../dsl/util/json.ts'
 import { capitalized, isoTime } from '../dsl/util/text.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { changeLines, inputTexts, planSections, verdictLines } from '../views/run/plan.ts'
 import { withCluster } from '../views/run/run.ts'
 import type { Plan } from '../workflows/contract/plan.ts'
 import { fieldName, valueIn } from './fields.ts'
-import { noSuchRunbook } from './form-page.ts'
+import { noSuchRunbook, formPage, formPath } from './form-page.ts'
 import { redirect } from './login.ts'
 import { linesHtml, live, reloading } from './markup.ts'
 import type { Visit } from './visit.ts'
+import { durationText } from '../dsl/util/duration.ts'
+import { quotedHtml } from '../audit/report/prose.ts'
 
 /** Starts planning a run from a submitted form. */
-export async function beginPlan(
-  { files, fields, connection, by, require }: Visit,
-  runbook: string,
-): Promise<SiteResponse> {
+export async function beginPlan(visit: Visit, runbook: string): Promise<SiteResponse> {
+  const { files, fields, connection, by, require } = visit
   const program = (await files.programs()).get(runbook)
   if (program === undefined) return noSuchRunbook(runbook)
   const inputs: Record<string, Json> = {}
@@ -33,6 +33,10 @@ export async function beginPlan(
     const value = valueIn(fields, name, spec)
     if (value !== undefined) inputs[name] = value
   }
+  const answered = new Set(Object.keys(inputs).map((name) => program.inputs[name]?.choice))
+  const { choice } =
+    Object.values(program.inputs).find((one) => one.choice && !answered.has(one.choice)) ?? {}
+  if (choice !== undefined) return formPage(visit, runbook, choice)
   const cluster = fields.text(fieldName('cluster'))
   require('plan', { runbook, clusters: cluster === undefined ? undefined : [cluster] })
   const { workflowId } = await startPlan(connection, { runbook, inputs, by, cluster })
@@ -66,15 +70,14 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
       reloading,
     ])
   const { title, runbook, cluster, given, verdict, lockedBy, madeMs, steps } = plan
-  const again = new URLSearchParams(
-    Object.entries(given).map(([name, value]): [string, string] => [
-      fieldName(name),
-      [value].flat().map(String).join(','),
-    ]),
+  const again = mapValues(given, (value, name) =>
+    typeof value === 'number' && plan.types?.[name] === 'duration'
+      ? durationText(value)
+      : [value].flat().map(String).join(','),
   )
   const list = (items: readonly string[]) =>
-    listHtml(items.map((one) => html`<span class="exact">${one}</span>`))
-  const start = html`<form method="post">
+    listHtml(items.map((one) => html`<span class="exact">${quotedHtml(one)}</span>`))
+  const start = html`<form class="card" method="post">
     <div class="field">
       <label for="reason">Reason (optional)</label
       ><input id="reason" name="reason" maxlength="1000" autocomplete="off" />
@@ -87,17 +90,23 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
     linesHtml(verdictLines(plan)),
     html`<p class="note">
       <code>${[runbook, ...inputTexts(plan)].join(' ')}</code>, planned at ${isoTime(madeMs)}.
-      <a href="${consolePage('', 'runbooks', runbook)}?${again.toString()}"
-        >Change the inputs or plan again</a
-      >
+      <a href="${formPath(runbook, again)}">Change the inputs or plan again</a>
     </p>`,
     verdict.kind === 'ready' &&
       (visit.may('run', chatTargetOf(plan))
         ? start
         : html`<p>The policy does not allow you to start this run.</p>`),
-    html`<h2>Changes</h2>`,
-    list(changeLines(plan)),
-    planSections(plan, true).map(([name, items]) => [html`<h2>${capitalized(name)}</h2>`, list(items)]),
+    html`<div class="card">
+      <h2>Changes</h2>
+      ${list(changeLines(plan))}
+    </div>`,
+    planSections(plan, true).map(
+      ([name, items]) =>
+        html`<div class="card">
+          <h2>${capitalized(name)}</h2>
+          ${list(items)}
+        </div>`,
+    ),
     html`<details>
       <summary>All steps</summary>
       ${list(

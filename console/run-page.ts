@@ -48,18 +48,22 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
     ])
   const nowMs = Date.now()
   const { headline, state, requester, reach, situation, silence, steps, ...layout } = runLayout(run)
+  const result = [...situation, ...silence, ...resultOf(run)]
   const part = open ? live : (_name: string, content: Content) => content
   return page(layout.title, [
     html`<div role="status">
-      ${part('state', [linesHtml(headline), html`<p class="lead state ${state.tone}">${state.word}</p>`])}
+      ${part('state', [linesHtml(headline), html`<p class="lead"><span class="badge ${state.tone}">${state.word}</span></p>`])}
     </div>`,
     part('question', questionHtml(visit, run)),
-    part('result', [linesHtml([...situation, ...silence, ...resultOf(run)]), await startedBy(visit, run)]),
+    part('result', [
+      result.length > 0 && html`<div class="card">${linesHtml(result)}</div>`,
+      await startedBy(visit, run),
+    ]),
     part(
       'members',
       open && sight && [html`<h2>${standingText(sight, nowMs)}</h2>`, membersHtml(sight.members, nowMs)],
     ),
-    part('steps', stepsHtml(steps, run, nowMs)),
+    part('steps', steps.all.length > 0 && html`<div class="card">${stepsHtml(steps, run, nowMs)}</div>`),
     part('controls', controlsOf(visit, run)),
     part(
       'time',
@@ -69,6 +73,7 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
       </p>`,
     ),
     html`<nav class="pages" aria-label="This run">
+      ${run.cluster && html`<a href="${consolePage('', 'clusters', run.cluster)}">Cluster ${run.cluster}</a>`}
       <a href="${runPath(status?.run.key ?? id)}">Report</a>
       ${link && html`<a href="${link}">Open in the Temporal UI</a>`}
     </nav>`,
@@ -119,16 +124,14 @@ function stepsHtml(
         return html`<li><span class="exact">${row}</span>${step === working && progress.map(barOf)}</li>`
       })}
     </ol>`
-  return (
-    all.length > 0 && [
-      html`<h2>Steps: ${finished.length} of ${all.length}</h2>`,
-      list(current.slice(0, 30)),
-      html`<details id="steps">
-        <summary id="all-steps">All steps</summary>
-        ${list(around(all, mostSteps).shown)}
-      </details>`,
-    ]
-  )
+  return [
+    html`<h2>Steps: ${finished.length} of ${all.length}</h2>`,
+    list(current.slice(0, 30)),
+    html`<details id="steps">
+      <summary id="all-steps">All steps</summary>
+      ${list(around(all, mostSteps).shown)}
+    </details>`,
+  ]
 }
 
 function barOf(progress: RunSnapshot['progress'][number]): Content {

@@ -5,20 +5,27 @@
  */
 export const script = `
 const parts = (page) => new Map([...page.querySelectorAll('[data-live]')].map((part) => [part.dataset.live, part]))
-const known = new Map([...parts(document)].map(([name, part]) => [name, part.innerHTML]))
-const notice = document.querySelector('main').insertBefore(document.createElement('p'), document.querySelector('h1').nextSibling)
+const contentOf = (part) => part.innerHTML.replace(/(<time[^>]*>)[^<]*/g, '$1')
+const known = new Map([...parts(document)].map(([name, part]) => [name, contentOf(part)]))
+const notice = document.querySelector('main').insertBefore(document.createElement('p'), document.querySelector('.title').nextSibling)
 notice.className = 'bad state'
 notice.setAttribute('role', 'alert')
 async function update() {
+  const beganMs = Date.now()
   const answer = await fetch(location.href, { headers: { 'x-live': '1' }, signal: AbortSignal.timeout(30000) }).catch(() => undefined)
   const page = new DOMParser().parseFromString((await answer?.text().catch(() => '')) ?? '', 'text/html')
   const why = answer?.ok || answer?.status === 409 ? '' : 'This page is out of date. ' + (page.querySelector('h1')?.textContent ?? 'The console is not responding') + '.'
   if (notice.textContent !== why) notice.textContent = why
+  document.body.classList.toggle('stale', why !== '')
   const fresh = parts(page)
   if (!why && [...fresh.keys()].join() !== [...known.keys()].join()) return location.reload()
   for (const [name, part] of why ? [] : parts(document)) {
-    const content = fresh.get(name).innerHTML
-    if (content === known.get(name)) continue
+    const content = contentOf(fresh.get(name))
+    if (content === known.get(name)) {
+      const ages = fresh.get(name).querySelectorAll('time')
+      part.querySelectorAll('time').forEach((age, at) => (age.textContent = ages[at].textContent))
+      continue
+    }
     known.set(name, content)
     const focused = part.contains(document.activeElement) && document.activeElement.id
     const open = [...part.querySelectorAll('details[open]')].map(({ id }) => id)
@@ -31,10 +38,10 @@ async function update() {
     }
   }
   checkClusters()
-  setTimeout(poll, 1500)
+  setTimeout(poll, Math.min(10000, 1500 + 3 * (Date.now() - beganMs)))
 }
 const poll = () => (document.hidden ? document.addEventListener('visibilitychange', poll, { once: true }) : update())
-if (known.size > 0) setTimeout(poll, 1000)
+if (document.querySelector('main [data-live]')) setTimeout(poll, 1000)
 const checkedMs = new Map()
 function checkClusters() {
   for (const { dataset: { stale } } of document.querySelectorAll('[data-stale]')) {

@@ -12,6 +12,7 @@ import { readRun } from './run-page.ts'
 import type { Visit } from './visit.ts'
 import { listedState } from '../views/run/headline.ts'
 import { titleOf } from '../views/run/layout.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const [mostOpen, mostQuestions] = [500, 50]
 
@@ -23,18 +24,42 @@ export const runLinks = (runs: readonly RunSummary[]): Content =>
     ${runs.map((run) => html`<li><a href="${consolePage('', 'live', run.id)}">${withCluster(run.runbook === 'quorateIncident' ? 'Alert' : run.runbook, run.cluster)}</a> <span class="${run.phase === 'waiting' ? 'bad state' : ''}">${listedState(run)}</span></li>`)}
   </ul>`
 
-/** Renders the questions that this user can answer, oldest first, and the other active runs. */
-export async function waitingPage(visit: Visit): Promise<Page> {
+async function readOpenRuns(visit: Visit) {
   const open = (await listOpenRuns(visit)).toReversed()
   // Without search attributes, the list does not show whether a run is waiting.
   const asking = open.filter(({ phase = 'waiting' }) => phase === 'waiting')
   const read = await Promise.all(asking.slice(0, mostQuestions).map(({ id }) => readRun(visit, id)))
-  const visible = (run: RunSummary) => visit.may('look', chatTargetOf(run))
-  const mine = read.filter((run) => visible(run) && choicesFor(visit, run).length > 0)
+  return { open, read, unknown: asking.length - read.filter(({ status }) => status).length }
+}
+
+/** The reading in progress. It is the same for all users, so concurrent requests share it. */
+let reading: ReturnType<typeof readOpenRuns> | undefined
+
+async function readQuestions(visit: Visit) {
+  const found = await (reading ??= readOpenRuns(visit).finally(() => (reading = undefined)))
+  const mine = found.read.filter(
+    (run) => visit.may('look', chatTargetOf(run)) && choicesFor(visit, run).length > 0,
+  )
+  return { ...found, mine }
+}
+
+/** Renders the number of questions for this user. No page waits longer than a second for it. */
+export async function waitingCount(visit: Visit): Promise<Content> {
+  const found = await Promise.race([
+    readQuestions(visit).catch(() => undefined),
+    sleep(1000, undefined, { ref: false }),
+  ])
+  const { mine = [], unknown = 1 } = found ?? {}
+  if (mine.length > 0) return html`<span class="count">${mine.length}${unknown > 0 && '+'}</span>`
+  return unknown > 0 && html`<span class="badge" title="The questions could not be counted">?</span>`
+}
+
+/** Renders the questions that this user can answer, oldest first, and the other active runs. */
+export async function waitingPage(visit: Visit): Promise<Page> {
+  const { open, read, mine, unknown } = await readQuestions(visit)
   const others = open
     .map((run) => read.find(({ id }) => id === run.id) ?? run)
-    .filter((run) => visible(run) && !mine.some(({ id }) => id === run.id))
-  const unknown = asking.length - read.filter(({ status }) => status).length
+    .filter((run) => visit.may('look', chatTargetOf(run)) && !mine.some(({ id }) => id === run.id))
   return page('Waiting for me', [
     live('mine', [
       mine.map((run) => questionHtml(visit, run, titleOf(run))),

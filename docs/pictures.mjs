@@ -8,14 +8,19 @@ import { findBrowser } from '../test/provide.mjs'
 
 /** Each picture in docs/images, and the screenshot in test-artefacts that becomes it. */
 const pictures = {
+  'console-question.png': 'console-readme.png',
   'record-runs.png': 'record-list-light-1280.png',
   'record-summary.png': 'record-run-light-1280.png',
   'record-timeline.png': 'record-timeline-light-1280.png',
   'temporal-ui-catalogue.png': 'ui-catalogue.png',
   'temporal-ui-waits.png': 'ui-waits.png',
 }
-const suites = ['test/process/ui.full.test.ts', 'test/audit-pages.full.test.ts']
-const tests = 'a member is moved|a cluster is recovered|light scheme and 1280'
+const suites = [
+  'test/process/console.full.test.ts',
+  'test/process/ui.full.test.ts',
+  'test/audit-pages.full.test.ts',
+]
+const tests = 'a lost quorum is recovered|a member is moved|a cluster is recovered|light scheme and 1280'
 
 const say = (line) => process.stderr.write(`${line}\n`)
 const screenshot = (name) => join(root, 'test-artefacts', name)

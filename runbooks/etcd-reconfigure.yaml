@@ -15,12 +15,14 @@ inputs:
   cluster: { type: cluster, description: The cluster to change }
   settings:
     type: list
+    choice: Changes
     default: []
     description: >-
       Settings as FLAG=VALUE, using etcd's flag names, such as quota-backend-bytes=8589934592. Values can contain
       commas. FLAG= removes a setting
   certificates:
     type: string
+    choice: Changes
     default: ''
     description: >-
       Directory on the worker machine with one subdirectory per host. Each file must have the same name as the file it

@@ -12,9 +12,15 @@ description: |
   garbage collector would otherwise delete the objects.
 inputs:
   cluster: { type: cluster, description: The cluster }
-  key: { type: string, default: '', description: Restore this key }
-  prefix: { type: string, default: '', description: Restore all keys with this prefix }
-  namespace: { type: string, default: '', description: Restore this Kubernetes namespace and its objects }
+  key: { type: string, choice: Keys to restore, default: '', description: Restore this key }
+  prefix: { type: string, choice: Keys to restore, default: '', description: Restore all keys with this prefix }
+  namespace:
+    {
+      type: string,
+      choice: Keys to restore,
+      default: '',
+      description: Restore this Kubernetes namespace and its objects,
+    }
   time:
     type: string
     pick: time
@@ -134,7 +140,8 @@ steps:
           kind: warning
           text: the backup may be from another cluster.
         - { kind: warning, text: '${{ vars.unstopped }}', brief: stop kube-controller-manager first. }
-        - kind: loss
+        - if: steps.staged.overwritten.count > 0
+          kind: loss
           brief: the current values of ${{ steps.staged.overwritten.count }} overwritten keys.
           text: >-
             ${{ steps.staged.overwritten.count }} keys will be overwritten. ${{ steps.staged.overwritten.names.join(", ") }}

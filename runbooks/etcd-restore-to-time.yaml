@@ -16,11 +16,19 @@ inputs:
   time:
     {
       type: string,
+      choice: Restore point,
       pick: time,
       default: '',
       description: 'A time with a time zone, such as 2027-03-01T02:00:30Z, or an age, such as 10m',
     }
-  revision: { type: integer, default: 0, min: 0, description: 'A revision to restore, instead of a time' }
+  revision:
+    {
+      type: integer,
+      choice: Restore point,
+      default: 0,
+      min: 0,
+      description: 'A revision to restore, instead of a time',
+    }
   timeline:
     { type: string, default: '', description: 'A timeline from `quorate backups`. Default: the one active then' }
   acknowledgeUnreachable:

@@ -11,9 +11,22 @@ description: |
   the members or set `even`.
 inputs:
   cluster: { type: cluster, description: The cluster to shrink }
-  members: { type: list, pick: member, default: [], description: The members to remove. Omit this if you set size }
+  members:
+    {
+      type: list,
+      choice: Members to remove,
+      pick: member,
+      default: [],
+      description: The members to remove. Omit this if you set size,
+    }
   size:
-    { type: integer, default: 0, min: 0, description: The final number of voting members. 0 if you list the members }
+    {
+      type: integer,
+      choice: Members to remove,
+      default: 0,
+      min: 0,
+      description: The final number of voting members. 0 if you list the members,
+    }
   even: { type: boolean, default: false, description: Allow an even final number of voting members }
   acknowledgeUnreachable:
     type: list

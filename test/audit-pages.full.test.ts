@@ -216,7 +216,7 @@ const ourElements = words(`
 
 const ourAttributes = words(`
   lang charset http-equiv content name class id href rel download action for type value autocomplete selected required
-  open scope role tabindex data-of aria-label aria-labelledby aria-hidden width height x y x1 x2 y1 y2 cx cy r dx fill
+  open scope role tabindex data-of aria-label aria-labelledby aria-hidden aria-current width height x y x1 x2 y1 y2 cx cy r dx fill
   patternUnits patternTransform text-anchor`)
 
 interface Found {

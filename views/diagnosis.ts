@@ -25,6 +25,8 @@ export interface DiagnosedFinding {
   readonly code: string
   readonly message?: string
   readonly severity?: string
+  /** The recommended remedy in words, and its command if it does not start a runbook. */
+  readonly remedy?: { readonly text: string; readonly command: string }
   /** The remedies that need no manual work first, best first. */
   readonly cures: readonly RemedyRun[]
 }
@@ -99,6 +101,7 @@ export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
         code: String(code),
         message: String(message),
         severity: String(severity),
+        ...(!isProposal && { remedy: remedyInWords(recordOf(remedy)) }),
         cures: [remedy, ...listOf(alternatives)].filter((one) => recordOf(one)['kind'] === 'run').map(cureOf),
       })),
     databases: listOf(databases)
@@ -111,6 +114,11 @@ export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
       })),
   }
 }
+
+const remedyInWords = ({ kind, text, command }: Readonly<Record<string, unknown>>) => ({
+  text: typeof text === 'string' ? text : '',
+  command: typeof command === 'string' && kind !== 'run' ? command : '',
+})
 
 /** Prepares outputs for display. A finding is reduced to its code, because its text is already in the advice. */
 export function withFindingCodes<Value>(

@@ -6,7 +6,7 @@ import { countOf } from '../dsl/util/text.ts'
 export interface Recovery {
   /** The members as first observed, grouped by state. */
   readonly wrong: readonly { readonly members: readonly string[]; readonly state: string }[]
-  /** Set if the run itself stopped the cluster. `stopped` gives the time range. */
+  /** Set if this or an earlier run stopped the cluster. `stopped` gives the time range. */
   readonly planned?: true
   /** Set if the run stopped the cluster because it was serving the wrong data. */
   readonly wrongData?: true
@@ -17,7 +17,12 @@ export interface Recovery {
   /**
    * When the cluster stopped accepting writes. `by` says where the lower bound comes from (default: the newest backup).
    */
-  readonly stopped: TimeBounds & { readonly latestMs: number; readonly by?: 'changes' | 'log' | undefined }
+  readonly stopped: TimeBounds & {
+    readonly latestMs: number
+    readonly by?: 'changes' | 'log' | 'run' | undefined
+    /** The earlier run that stopped the cluster or first saw it without quorum. */
+    readonly run?: string
+  }
   /** When a member last lost its leader, according to its log and its host's clock. */
   readonly leaderLost?: { readonly member: string; readonly atMs: number } | undefined
   /** When the cluster accepted writes again. `latestMs` is missing if the run never observed a successful write. */
@@ -99,10 +104,15 @@ export const recoveryLines = (recovery: Recovery): readonly string[] =>
 export const recoveryInShort = (recovery: Recovery): string =>
   `write outage: ${outageText(recovery)}; lost: ${lossText(recovery.source)}`
 
-function wrongWording({ wrong, unproven, planned, requested, wrongData }: Recovery): Wording {
+function wrongWording(recovery: Recovery): Wording {
+  const { wrong, unproven, planned, requested, wrongData } = recovery
   if (wrongData) return ['The cluster was serving the wrong data.']
   if (planned)
-    return ['None: this was a planned restore', ...(requested ? [' to ', { quoted: requested }] : []), '.']
+    return [
+      `None: this was a planned ${plannedWork(recovery)}`,
+      ...(requested ? [' to ', { quoted: requested }] : []),
+      '.',
+    ]
   const states = wrong.map(({ members, state }) => `${members.join(', ')}: ${state}`).join('; ')
   const quorum = unproven ? 'No reachable member had quorum. ' : 'The cluster lost quorum. '
   return [quorum, { quoted: states }]
@@ -110,9 +120,12 @@ function wrongWording({ wrong, unproven, planned, requested, wrongData }: Recove
 
 export const isPlanned = ({ planned, wrongData }: Recovery): boolean => planned === true && !wrongData
 
+export const plannedWork = ({ source, stopped }: Recovery) =>
+  source || stopped.run === undefined ? 'restore' : 'stop'
+
 export const causeText = (recovery: Recovery): string =>
   isPlanned(recovery)
-    ? `planned restore${recovery.requested ? ` to ${recovery.requested}` : ''}`
+    ? `planned ${plannedWork(recovery)}${recovery.requested ? ` to ${recovery.requested}` : ''}`
     : wordingText(wrongWording(recovery))
 
 /** Returns the lower and upper bounds of the write outage, where known. */
@@ -152,7 +165,23 @@ function windowText(recovery: Recovery): string {
 
 /** Returns the opening line of a report. */
 export const recoveryHeadline = (recovery: Recovery): string =>
-  `${isPlanned(recovery) ? 'Planned restore' : `Recovery from ${recovery.wrongData ? 'wrong data' : 'quorum loss'}`}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery.source)}${windowText(recovery)}.`
+  `${isPlanned(recovery) ? `Planned ${plannedWork(recovery)}` : `Recovery from ${recovery.wrongData ? 'wrong data' : 'quorum loss'}`}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery.source)}${windowText(recovery)}.`
+
+const estimateSources = { log: "a member's log", changes: 'the continuous backup' }
+
+/** Returns the best estimate of the outage. If its basis is `observation`, nothing dates the start, and it is a minimum. */
+export function outageEstimate(recovery: Recovery) {
+  const { leaderLost, stopped, resumed, planned, meanwhile } = recovery
+  const { leastMs, mostMs = Infinity } = outageBounds(recovery)
+  const since = (startMs = NaN) => (meanwhile === 'writes' ? NaN : (resumed.latestMs ?? NaN) - startMs)
+  const estimates = [
+    { basis: 'stop', ms: planned ? since(stopped.earliestMs) : NaN },
+    { basis: 'log', ms: since(leaderLost?.atMs) },
+    { basis: 'changes', ms: stopped.by === 'changes' ? since(stopped.earliestMs) : NaN },
+    { basis: 'observation', ms: leastMs ?? NaN },
+  ] as const
+  return estimates.find(({ ms }) => ms >= (leastMs ?? 0) && ms <= mostMs)
+}
 
 export function outageText(recovery: Recovery): string {
   const [{ meanwhile }, { leastMs, mostMs }] = [recovery, outageBounds(recovery)]
@@ -161,26 +190,41 @@ export function outageText(recovery: Recovery): string {
       `at least ${elapsed(leastMs)}${meanwhile === 'notWatched' ? ' (unless the cluster was up between checks)' : ''}`,
     mostMs !== undefined && `at most ${elapsed(mostMs)}`,
   ].filter(Boolean)
-  const { leaderLost, resumed, planned } = recovery
-  const sinceLossMs =
-    planned || meanwhile === 'writes' ? NaN : (resumed.latestMs ?? NaN) - (leaderLost?.atMs ?? NaN)
+  const { ms = 0, basis } = outageEstimate(recovery) ?? {}
   const likely =
-    sinceLossMs > (leastMs ?? 0) && sinceLossMs <= (mostMs ?? Infinity)
-      ? `about ${elapsed(sinceLossMs)} according to a member's log; `
+    basis === 'log' || basis === 'changes'
+      ? `about ${elapsed(ms)} according to ${estimateSources[basis]}; `
       : ''
   return `${likely}${limits.join(', ') || 'duration unknown'}${meanwhile === 'writes' ? '; some writes succeeded in between' : ''}`
 }
 
-function stoppedWording({ stopped: { earliestMs, latestMs, by }, leaderLost, planned }: Recovery): Wording {
+const quorumProofs = {
+  log: 'a member still had a leader',
+  changes: 'continuous backup',
+  run: 'an earlier run saw quorum',
+  backup: 'last backup',
+}
+
+export function stoppedWording({
+  stopped: { earliestMs, latestMs, by, run },
+  leaderLost,
+  planned,
+}: Recovery): Wording {
   if (planned)
-    return [`between ${utc(earliestMs ?? latestMs)} and ${utc(latestMs)}, when the run stopped the members.`]
+    return [
+      `between ${utc(earliestMs ?? latestMs)} and ${utc(latestMs)}, when `,
+      run ? { quoted: run } : 'the run',
+      ' stopped the members.',
+    ]
+  const observed = [`${utc(latestMs)} (first observed`, ...(run ? [' by ', { quoted: run }] : [])]
   const limits =
     earliestMs === undefined
-      ? `before ${utc(latestMs)} (first observed); how much earlier is unknown.`
-      : `between ${utc(earliestMs)} (${by === 'log' ? 'a member still had a leader' : by === 'changes' ? 'continuous backup' : 'last backup'}) and ${utc(latestMs)} (first observed).`
-  if (leaderLost === undefined) return [limits]
+      ? ['before ', ...observed, '); how much earlier is unknown.']
+      : [`between ${utc(earliestMs)} (${quorumProofs[by ?? 'backup']}) and `, ...observed, ').']
+  if (leaderLost === undefined) return limits
   return [
-    `${limits} According to its log, `,
+    ...limits,
+    ' According to its log, ',
     { quoted: leaderLost.member },
     ` lost its leader at ${utc(leaderLost.atMs)}.`,
   ]

@@ -11,11 +11,13 @@ import {
   surveyedMembers,
   survivorLoss,
 } from './survey.ts'
+import { withEarlierEvidence } from './outage-start.ts'
+import type { QuorumEvidence } from '../record/reader.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
 /**
- * Tracks a recovery through its events. A run is a recovery if one of its surveys found that quorum was lost, or if it
+ * Tracks a recovery through its events. A run is a recovery if one of its checks found that quorum was lost, or if it
  * stopped the cluster after a survey.
  */
 export class RecoveryCollector {
@@ -61,13 +63,17 @@ export class RecoveryCollector {
   }
 
   /** `now` describes the cluster when it was last inspected. */
-  recovery(now: string, availability: Availability | undefined): Recovery | undefined {
+  recovery(
+    now: string,
+    availability: Availability | undefined,
+    earlier: readonly QuorumEvidence[],
+  ): Recovery | undefined {
     if (this.#first === undefined) return undefined
     const { survey, atMs } = this.#first
     const source = this.#isWrongData && this.#source ? { ...this.#source, ...replacedLoss } : this.#source
     const probedMs = availability?.writes.firstMs ?? 0
     const latestMs = Math.min(this.#writableMs, probedMs > this.#downMs ? probedMs : Infinity)
-    return {
+    const own: Recovery = {
       ...(this.#stopMs !== undefined && { planned: true }),
       ...(this.#isWrongData && { wrongData: true }),
       wrong: statesOf(survey),
@@ -86,6 +92,7 @@ export class RecoveryCollector {
       source: this.#placed > 0 && source ? { ...source, ...defined({ leases: this.#leases }) } : undefined,
       now,
     }
+    return withEarlierEvidence(own, survey, earlier)
   }
 
   /** Returns the latest evidence that the cluster had quorum. */
@@ -134,10 +141,11 @@ export class RecoveryCollector {
         })
       : lostSurveyIn(action, output)
     if (survey !== undefined) {
-      this.#first ??= { survey, atMs }
+      if (this.#latest === undefined) this.#first = { survey, atMs: this.#first?.atMs ?? atMs }
       this.#latest = survey
       if (!this.#started) this.#downMs = atMs
     }
+    if (action === 'etcd.quorum.check' && this.#first === undefined) this.#checked(output, atMs)
     if (action === 'etcd.probe.write' || acceptsWrites(output)) this.#writable(atMs)
     if (action === 'kubernetes.inspect' && this.#started && output['apiServersReady'] === true)
       this.#apiReadyMs ??= atMs
@@ -165,6 +173,14 @@ export class RecoveryCollector {
     if (this.#source === undefined) return
     if (action === 'dir.deactivate') this.#source = { ...this.#source, undone: true }
     if (action === 'kubernetes.lost') this.#source = { ...this.#source, objects: objectsIn(output) }
+  }
+
+  /** A run can restore quorum without a survey, for example after all addresses have changed. */
+  #checked(output: Fields, atMs: number): void {
+    const survey = lostSurveyIn('recover.survey', { ...output, hosts: [] })
+    if (survey === undefined) return
+    this.#first = { survey, atMs }
+    this.#downMs = atMs
   }
 
   #tried(host: string, { revision, path }: Fields): void {

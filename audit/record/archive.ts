@@ -1,7 +1,8 @@
 import type { AuditEvent, EventName } from './event.ts'
 import type { Notes } from './notes.ts'
 import type { Row } from './sql.ts'
-import type { Checkpoint, RunKind, Store, StoredCheckpoint } from './store.ts'
+import type { Checkpoint, RunKind, Store, StoredCheckpoint, RecentRun } from './store.ts'
+import { closeAfter } from '../../dsl/util/attempt.ts'
 
 /** A store that can also be sealed, verified and cleaned up. */
 export interface Archive extends Store, RawRecord {
@@ -12,6 +13,10 @@ export interface Archive extends Store, RawRecord {
   readonly notes: Notes
   /** The kinds of all runs. */
   runKinds(): Promise<readonly RunKind[]>
+  /** Lists the newest `depth` runs of each runbook on each cluster, or on one, newest first. Plans are omitted. */
+  recentRuns(depth: number, cluster?: string): Promise<readonly RecentRun[]>
+  /** Absent if this store is itself a snapshot. */
+  readonly snapshot?: (() => Promise<Archive>) | undefined
   /** Reads the events of a run that have one of these names, in order. */
   eventsNamed(run: string, names: readonly EventName[]): Promise<readonly AuditEvent[]>
   /**
@@ -24,6 +29,12 @@ export interface Archive extends Store, RawRecord {
     make: (context: CheckpointContext) => StoredCheckpoint | undefined,
   ): Promise<StoredCheckpoint | undefined>
 }
+
+/** Calls `read` with a view that ignores later writes. `read` must use only that view, which holds a connection. */
+export const inSnapshot = async <Result>(
+  store: Archive,
+  read: (view: Archive) => Promise<Result>,
+): Promise<Result> => (store.snapshot ? closeAfter(await store.snapshot(), read) : read(store))
 
 /** The state that a new checkpoint builds on. */
 export interface CheckpointContext {
@@ -52,5 +63,5 @@ export interface RawRecord {
   /** All blobs, or those that the `uses` table lists for a run. */
   blobRows(run?: string): AsyncIterable<Row>
   /** A read-only view that ignores later writes. The caller must close it. */
-  snapshot?(): Promise<RawRecord & { close(): Promise<void> }>
+  readonly snapshot?: (() => Promise<RawRecord & { close(): Promise<void> }>) | undefined
 }

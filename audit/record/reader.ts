@@ -9,8 +9,17 @@ export interface RunReader {
   /** Starts collecting the figures of a recovery from one run. */
   readonly collectRecovery?: () => {
     add(event: AuditEvent, atMs: number): void
-    recovery(now: string, availability: Availability | undefined): Recovery | undefined
+    recovery(
+      now: string,
+      availability: Availability | undefined,
+      earlier: readonly QuorumEvidence[],
+    ): Recovery | undefined
   }
+  readonly collectRestored?: () => { add(event: AuditEvent): void; restored(): RestoredData | undefined }
+  /** The actions that restore data while the cluster has quorum. */
+  readonly restoringActions?: readonly string[]
+  /** Returns the state of the quorum, if an action's output proves it. */
+  readonly quorumIn?: (action: string | undefined, output: unknown) => QuorumEvidence['state'] | undefined
   /** The runbooks of recoveries from releases that did not set `recovers` in `run.began`. */
   readonly releasedRecoveries?: RegExp
   /** The actions that can change the members without being disruptive. */
@@ -24,6 +33,22 @@ export interface RunReader {
   ) => readonly MemberState[] | undefined
   /** By action: the fact that its output can establish. */
   readonly upkeep?: Readonly<Record<string, UpkeepSource>>
+}
+
+/** Another run's observation of the quorum, made between `fromMs` and `atMs`. */
+export interface QuorumEvidence extends Readonly<Record<'fromMs' | 'atMs', number>> {
+  /** `stopped`: the run stopped a healthy cluster. `forced`: it stopped an unhealthy one. */
+  readonly state: 'held' | 'lost' | 'stopped' | 'forced'
+  readonly workflow: string
+  /** Infinity while that run is active. */
+  readonly endedMs: number
+}
+
+/** Data that a run restored without replacing the cluster. A count is absent if it is unknown. */
+export interface RestoredData {
+  readonly kind: 'keys' | 'keys-undone' | 'data-put-back'
+  readonly keys?: number | undefined
+  readonly overwritten?: number | undefined
 }
 
 export interface UpkeepSource {

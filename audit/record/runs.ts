@@ -8,6 +8,7 @@ import {
   type RunQuery,
   type RunRow,
   StoreError,
+  type RecentRun,
 } from './store.ts'
 
 /** Reads a page of runs, newest first. There is no table of runs: a run exists once it has a first event. */
@@ -42,6 +43,33 @@ export async function runKinds(database: Database): Promise<readonly RunKind[]> 
     [],
   )
   return rows.map((row) => ({ runbook: text(row, 'runbook'), cluster: text(row, 'cluster') }))
+}
+
+export async function recentRuns(
+  database: Database,
+  depth: number,
+  cluster?: string,
+): Promise<readonly RecentRun[]> {
+  const rows = await database.read(
+    `select r.*, (select f.workflow from events f where f.run = r.run and f.seq = 1) as workflow from (
+       select g.*, row_number() over (partition by g.cluster, g.runbook order by g.began desc) as place from (
+         select run, max(cluster) as cluster, max(runbook) as runbook, max(outcome) as outcome,
+           min(at) as began, max(at) as ended
+         from events where words is not null group by run
+       ) g where g.cluster ${cluster === undefined ? 'is not null' : '= ?'} and coalesce(g.outcome, '') <> 'planned'
+     ) r where r.place <= ? order by r.began desc`,
+    cluster === undefined ? [depth] : [cluster, depth],
+  )
+  return rows.map((row) => ({
+    run: text(row, 'run'),
+    workflow: String(row['workflow']),
+    runbook: text(row, 'runbook'),
+    cluster: text(row, 'cluster'),
+    beganMs: Date.parse(text(row, 'began')),
+    ...(row['outcome'] !== null && {
+      ended: { outcome: text(row, 'outcome'), atMs: Date.parse(text(row, 'ended')) },
+    }),
+  }))
 }
 
 /** Details that the database looks up only for the runs on the page. */

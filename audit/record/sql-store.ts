@@ -4,7 +4,7 @@ import type { Archive } from './archive.ts'
 import { appendSteps, checkpointSteps } from './sql-steps.ts'
 import { createGroup } from './group.ts'
 import { createNotes } from './notes.ts'
-import { runKinds, runsPage } from './runs.ts'
+import { runKinds, runsPage, recentRuns } from './runs.ts'
 import { type Database, insert, parseStored, placeholders, type Row, text, type Value } from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, type StoredEvent, StoreError } from './store.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
@@ -12,7 +12,7 @@ import { sha256 } from './chain.ts'
 import { codeOf } from './failure.ts'
 
 /** Creates a store on top of either SQLite or Postgres. */
-export function createSqlStore(database: Database): Archive {
+export function createSqlStore(database: Database, isSnapshot = false): Archive {
   const group = createGroup<readonly NewEvent[]>({
     perform: (calls) => {
       const events = calls.flat()
@@ -53,6 +53,7 @@ export function createSqlStore(database: Database): Archive {
     },
     runs: (query = {}) => runsPage(database, query),
     runKinds: () => runKinds(database),
+    recentRuns: (depth, cluster) => recentRuns(database, depth, cluster),
     async *events(run) {
       for await (const row of eventRows(run)) yield storedEvent(database, row)
     },
@@ -84,7 +85,7 @@ export function createSqlStore(database: Database): Archive {
         // A blob may be large.
         pageSize: 1,
       }),
-    snapshot: async () => createSqlStore(await database.snapshot()),
+    ...(!isSnapshot && { snapshot: async () => createSqlStore(await database.snapshot(), true) }),
     close: async () => {
       await group.idle()
       await database.close()

@@ -137,7 +137,9 @@ function sqliteDatabase(connection: Connection, settings: Settings): Database {
         return sqliteDatabase(other, { ...settings, readOnly: true })
       }),
     close: async () => {
-      if (!readOnly) emptyLog(connection)
+      // A half-open connection would keep its snapshot, and the write-ahead log could not be emptied.
+      if (readOnly) orElse(() => connection.exec('rollback'))
+      else emptyLog(connection)
       connection.close()
     },
   }

@@ -67,6 +67,10 @@ export interface RunKind {
   readonly cluster: string
 }
 
+export interface RecentRun extends RunKind, Pick<RunRow, 'run' | 'workflow' | 'beganMs'> {
+  readonly ended?: { readonly outcome: string; readonly atMs: number }
+}
+
 export interface RunPage {
   readonly runs: readonly RunRow[]
   /** The number of matching runs on all pages. */

@@ -12,6 +12,9 @@ import type { Bypassed, Call, GuardReport, Repeated, Report, StepReport, Try, Un
 import { peopleCollector } from './people.ts'
 import { troublesOf } from './troubles.ts'
 import { readers } from '../plugins.ts'
+import { readQuorumEvidence } from './earlier-runs.ts'
+import type { QuorumEvidence } from '../record/reader.ts'
+import { readProgram, inputsAsTyped } from './program.ts'
 
 /** The limits for human-readable reports. The JSON report is unlimited. */
 export const readable: Limits = { steps: 2000, calls: 5000 }
@@ -22,7 +25,7 @@ export const summaryOnly: Limits = { steps: 0, calls: 0 }
 
 /** Returns the report on a run, or undefined if the store has no events for it. Throws `StoreError`. */
 export async function readReport(
-  store: Pick<Store, 'events' | 'blob'>,
+  store: Pick<Store, 'events' | 'blob' | 'runs'>,
   run: string,
   options: { readonly verification?: Verification | undefined; readonly limits?: Limits } = {},
 ): Promise<Report | undefined> {
@@ -32,12 +35,25 @@ export async function readReport(
     builder.add(event)
     finder.add(event)
   }
-  return builder.report(options.verification, await finder.incomplete((digest) => store.blob(digest)))
+  const incomplete = await finder.incomplete((digest) => store.blob(digest))
+  const report = builder.report(options.verification, incomplete)
+  if (report === undefined) return undefined
+  const { cluster, program, inputs } = report.answer
+  const untilMs = report.recovery?.stopped.latestMs
+  const earlier =
+    untilMs &&
+    typeof cluster === 'string' &&
+    (await readQuorumEvidence(store, { own: run, cluster, untilMs }))
+  return {
+    ...report,
+    ...(earlier && builder.report(options.verification, incomplete, earlier)),
+    typedInputs: inputsAsTyped(inputs, await readProgram(store, program)),
+  }
 }
 
 /** Returns the recovery metrics so far, or undefined if the run is not a recovery or is incomplete. Throws `StoreError`. */
 export const readRecovery = async (
-  store: Pick<Store, 'events' | 'blob'>,
+  store: Pick<Store, 'events' | 'blob' | 'runs'>,
   run: string,
 ): Promise<Recovery | undefined> => (await readReport(store, run, { limits: summaryOnly }))?.recovery
 
@@ -47,6 +63,7 @@ export function reportBuilder(limits: Limits = everything) {
   const people = peopleCollector()
   const cluster = clusterCollector()
   const recovering = readers.flatMap((reader) => reader.collectRecovery?.() ?? [])
+  const restoring = readers.flatMap((reader) => reader.collectRestored?.() ?? [])
   const incident = incidentCollector()
   const guards: GuardReport[] = []
   const checked: DecisionChecked[] = []
@@ -63,7 +80,7 @@ export function reportBuilder(limits: Limits = everything) {
     facts.lastMs = Math.max(facts.lastMs, atMs)
     Object.assign(facts.latest, { [event.name]: event.data })
     attempts.add(event)
-    for (const one of recovering) one.add(event, momentOf(event))
+    for (const one of [...recovering, ...restoring]) one.add(event, momentOf(event))
     incident.add(event)
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the collectors above have the rest
     switch (event.name) {
@@ -110,7 +127,11 @@ export function reportBuilder(limits: Limits = everything) {
   return {
     add,
     /** Returns undefined when no event was added. */
-    report(verification?: Verification, incomplete?: Incomplete): Report | undefined {
+    report(
+      verification?: Verification,
+      incomplete?: Incomplete,
+      earlier: readonly QuorumEvidence[] = [],
+    ): Report | undefined {
       if (facts === undefined) return undefined
       const { latest } = facts
       const { 'run.admitted': admission, 'run.ended': ended, 'run.measured': soFar } = latest
@@ -124,7 +145,7 @@ export function reportBuilder(limits: Limits = everything) {
       const recovery =
         incomplete || ended?.outcome === 'planned'
           ? undefined
-          : recovering.map((one) => one.recovery(nowText(change), measured)).find(Boolean)
+          : recovering.map((one) => one.recovery(nowText(change), measured, earlier)).find(Boolean)
       return {
         v: 1,
         answer: answerOf(facts, all, recovery && measured ? withOutage(measured) : measured, {
@@ -133,6 +154,7 @@ export function reportBuilder(limits: Limits = everything) {
         }),
         incomplete,
         recovery,
+        restored: restoring.map((one) => one.restored()).find(Boolean),
         incident: incident.times(),
         // The failure that ended the run may be among the missing steps.
         troubles: incomplete ? troubles.map((one) => ({ ...one, last: false })) : troubles,

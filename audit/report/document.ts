@@ -39,7 +39,7 @@ export const listHtml = (items: readonly Content[]): Markup =>
 /** Renders a table. A table wider than the page scrolls independently, and can be scrolled with the keyboard. */
 export const table = (
   caption: string,
-  heads: readonly string[],
+  heads: readonly (string | readonly [title: string, style: string])[],
   rows: readonly Content[],
   kind = '',
 ): Markup =>
@@ -50,7 +50,7 @@ export const table = (
       </caption>
       <thead>
         <tr>
-          ${heads.map((head) => html`<th scope="col">${head}</th>`)}
+          ${heads.map((head) => (typeof head === 'string' ? html`<th scope="col">${head}</th>` : html`<th scope="col" class="${head[1]}">${head[0]}</th>`))}
         </tr>
       </thead>
       <tbody>
@@ -71,7 +71,7 @@ export function tableOf<Row>(
   columns: readonly Column<Row>[],
   style = '',
 ) {
-  const heads = columns.map(([title]) => title)
+  const heads = columns.map(([title, , kind]) => (kind === 'number' ? ([title, 'n'] as const) : title))
   const rowOf = (row: Row) =>
     html`<tr>
       ${columns.map(([title, cell, kind]) => cellOf(title, cell(row), kind))}

@@ -7,6 +7,7 @@ import { reportSections, titleOf } from './sections.ts'
 import { moment } from './times.ts'
 import { shortened } from './visible.ts'
 import { badge } from './words.ts'
+import { quotedHtml } from './prose.ts'
 
 /** Returns the URL of a blob, such as the full output of a command. */
 export type BlobUrl = (sha256: string) => string
@@ -53,7 +54,9 @@ function blockHtml(block: Block, blobUrl?: BlobUrl): Content {
         )}
       </dl>`
     case 'quote':
-      return block.preformatted ? html`<pre>${block.text}</pre>` : html`<p class="lines">${block.text}</p>`
+      return block.preformatted
+        ? html`<pre>${block.text}</pre>`
+        : html`<p class="lines">${quotedHtml(block.text)}</p>`
     case 'table':
       return tableOf(
         block.caption,
@@ -76,7 +79,7 @@ function blockHtml(block: Block, blobUrl?: BlobUrl): Content {
 export function textHtml(text: Text, blobUrl?: BlobUrl): Content {
   if (text === undefined || text === false) return undefined
   if (isList(text)) return text.map((one) => textHtml(one, blobUrl))
-  if (!isPart(text)) return shortened(String(text), 2000)
+  if (!isPart(text)) return quotedHtml(shortened(String(text), 2000))
   switch (text.kind) {
     case 'own':
       return text.text

@@ -1,5 +1,5 @@
 import type { Recovery } from '../../views/recovery.ts'
-import type { Archive } from '../record/archive.ts'
+import { type Archive, inSnapshot } from '../record/archive.ts'
 import type { RunRow } from '../record/store.ts'
 import type { VerifyOptions } from '../verify/verify.ts'
 import { verifyRun } from '../verify/verify-one.ts'
@@ -22,7 +22,10 @@ export const mayRecover = ({ began }: RunRow): boolean =>
   began?.recovers === true || readers.some((one) => one.releasedRecoveries?.test(began?.runbook ?? ''))
 
 /** Verifies the runs in list order, up to the event limit, and reads the metrics of recoveries. Throws `StoreError`. */
-export async function examineRuns(
+export const examineRuns = (store: Archive, rows: readonly RunRow[], options?: VerifyOptions) =>
+  inSnapshot(store, (view) => examineEach(view, rows, options))
+
+async function examineEach(
   store: Archive,
   rows: readonly RunRow[],
   options?: VerifyOptions,

@@ -7,7 +7,7 @@ import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, Output, RunAdmitted, RunBegan, RunOutcome } from '../record/event.ts'
 import type { Verification } from '../record/store.ts'
 import type { Incomplete } from '../verify/missing-steps.ts'
-import type { MemberState } from '../record/reader.ts'
+import type { MemberState, RestoredData } from '../record/reader.ts'
 
 /**
  * A report as plain JSON, built only from a run's events. Times are in milliseconds since the Unix epoch, according to
@@ -15,6 +15,9 @@ import type { MemberState } from '../record/reader.ts'
  */
 export interface Report {
   readonly v: 1
+  /** The inputs, with units for durations. */
+  readonly typedInputs?: Json
+  readonly restored?: RestoredData | undefined
   readonly answer: RunSummaryFacts
   /** Set if the audit log lacks steps. The report then has no `recovery` or `cluster`, and its lists are partial. */
   readonly incomplete?: Incomplete | undefined

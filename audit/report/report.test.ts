@@ -405,8 +405,10 @@ test('readReport adds the verification', async () => {
     blob: async () => undefined,
   }
   const verification = { ok: true, events: 1, checkpoints: 1, signers: [], anchored: 0, wrong: [], notes: [] }
-  const report = await readReport(store, 'run-0001', { verification })
-  expect(report).toEqual({ ...reportOn(replacedMember()), verification })
+  const report = await readReport({ ...store, runs: async () => ({ runs: [], total: 0 }) }, 'run-0001', {
+    verification,
+  })
+  expect(report).toEqual({ ...reportOn(replacedMember()), verification, typedInputs: report?.answer.inputs })
 })
 
 describe('events as workers write them', () => {

@@ -34,6 +34,7 @@ import { stepBlocks } from './step-section.ts'
 import { originOf, summaryBlocks } from './summary-section.ts'
 import { counted } from './times.ts'
 import { cautionsOf, statuses, verdicts, verificationLabel } from './words.ts'
+import { withUnknowns } from '../../views/run/outputs.ts'
 
 /**
  * Returns all sections, starting with what an auditor needs first. With `brief`, each successful step takes one line.
@@ -60,7 +61,7 @@ export function reportSections(report: Report, { brief = false } = {}): readonly
 export const titleOf = ({ answer: { title, runbook, workflow, cluster } }: Report): string =>
   `${title ?? runbook ?? workflow}${cluster === undefined ? '' : ` · ${cluster}`}`
 
-function requestBlocks({ answer }: Report): Blocks {
+function requestBlocks({ answer, typedInputs }: Report): Blocks {
   const { by, runbook, cluster, lock, hash, inputs, outputs, plan } = answer
   return [
     terms(
@@ -71,8 +72,8 @@ function requestBlocks({ answer }: Report): Blocks {
       ['Runbook', runbook],
       ['Definition', hash && code(`sha256:${hash}`)],
       ['Plan', code(plan)],
-      ['Inputs', pairs(inputs)],
-      ['Outputs', pairs(isJsonMap(outputs) ? withFindingCodes(outputs) : outputs)],
+      ['Inputs', pairs(typedInputs ?? inputs)],
+      ['Outputs', pairs(isJsonMap(outputs) ? withFindingCodes(withUnknowns(outputs)) : outputs)],
     ),
   ]
 }

@@ -47,7 +47,7 @@ export const outcomeLabel = (outcome: string): Label =>
   own(outcomes, outcome) ?? { sign: '?', word: 'unknown outcome', tone: 'warn' }
 
 export const badge = ({ sign, word, tone }: Label): Markup =>
-  html`<span class="state ${tone}"><span aria-hidden="true">${sign}</span> ${word}</span>`
+  html`<span class="badge ${tone}"><span aria-hidden="true">${sign}</span> ${word}</span>`
 
 /**
  * Returns the label for a call. `succeeded` means that the enclosing action succeeded, so a failed call was an expected

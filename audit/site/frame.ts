@@ -2,13 +2,16 @@ import { documentOf, policyOf } from '../report/document.ts'
 import { type Content, html } from '../report/markup.ts'
 import type { Query } from './request.ts'
 import type { Page, SiteFile } from './response.ts'
+import { messageHtml } from '../report/prose.ts'
 
 export const page = (title: string, content: Content, status = 200): Page => ({ status, title, content })
 
 /** The layout shared by all pages of a site. */
 export interface Frame {
   readonly name: string
-  readonly links: readonly (readonly [name: string, path: string])[]
+  readonly links: readonly (readonly [name: string, path: string, note?: Content])[]
+  /** The address of the page, which selects the active link. */
+  readonly url?: string | undefined
   /** Extra content for the navigation bar. */
   readonly aside?: Content
   /** The only script that the pages are allowed to run. */
@@ -21,7 +24,25 @@ export const recordLinks: Frame['links'] = [
   ['Durations', '/durations'],
 ]
 
-export function framed({ title, content, status }: Page, { name, links, aside, script }: Frame): SiteFile {
+/** The sections that have no link of their own. */
+const parents: Readonly<Record<string, string>> = {
+  '/compare': '/runs',
+  '/live': '/runs',
+  '/plans': '/runbooks',
+  '/clusters': '/',
+}
+
+function linksHtml({ links, url = '' }: Frame): Content {
+  const [section = ''] = /^\/[^/?]*/.exec(url) ?? []
+  const active = section === '/' ? links[0]?.[1] : (parents[section] ?? section)
+  return links.map(
+    ([text, path, note]) =>
+      html`<a href="${path}" ${path === active && html`aria-current="page"`}>${text}${note}</a> `,
+  )
+}
+
+export function framed({ title, content, status, actions }: Page, frame: Frame): SiteFile {
+  const { name, aside, script } = frame
   const policy = policyOf(["form-action 'self'"], script)
   return {
     status,
@@ -32,13 +53,15 @@ export function framed({ title, content, status }: Page, { name, links, aside, s
       policy,
       html`<header>
           <a class="skip" href="#content">Skip to content</a>
-          <nav class="top" aria-label="Site">
-            <strong>${name}</strong>
-            ${links.map(([text, path]) => html`<a href="${path}">${text}</a> `)} ${aside}
-          </nav>
+          <strong class="brand">${name}</strong>
+          <nav aria-label="Site">${linksHtml(frame)}</nav>
+          ${aside}
         </header>
         <main id="content">
-          <h1>${title}</h1>
+          <div class="title">
+            <h1>${title}</h1>
+            ${actions}
+          </div>
           ${content}
         </main>`,
       script,
@@ -49,7 +72,7 @@ export function framed({ title, content, status }: Page, { name, links, aside, s
 export const errorPage = (status: number, title: string, message: string): Page =>
   page(
     title,
-    html`<p>${message}</p>
+    html`<p>${messageHtml(message)}</p>
       <p><a href="/">Go to the home page</a></p>`,
     status,
   )

@@ -10,6 +10,8 @@ export interface Page {
   readonly status: number
   readonly title: string
   readonly content: Content
+  /** Shown beside the title. */
+  readonly actions?: Content
 }
 
 export interface SiteFile {

@@ -16,11 +16,13 @@ import { errorPage, page, runPath } from './frame.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
 import type { Archive } from '../record/archive.ts'
+import type { VerifyOptions } from '../verify/verify.ts'
 
 export interface RunPages {
   readonly store: Archive
   /** The Temporal UI, if known. */
   readonly ui: UiNamespace | undefined
+  readonly trust: VerifyOptions | undefined
   readonly verify: (run: string) => Promise<Verification>
   readonly examine: (rows: readonly RunRow[]) => Promise<readonly ListedRun[]>
 }
@@ -39,13 +41,13 @@ export async function runPage(
   const report = await readReport(store, run, { verification, limits: pageLimits })
   if (report === undefined) return noSuchRun(run)
   return page(titleOf(report), [
-    html`<nav class="top" aria-label="This run">
+    html`<nav class="pages" aria-label="This run">
       <a href="${runPath(run, '/events')}">All ${counted(report.counts.events, 'event')}</a>
       ${!verifiesNow && html`<a href="${runPath(run, '?verify=1')}">Verify this run (takes a few seconds)</a>`}
-      <a href="${runPath(run, '/report.html')}" download>Report as HTML</a>
-      <a href="${runPath(run, '/report.md')}" download>as Markdown</a>
-      <a href="${runPath(run, '/report.json')}" download>as JSON</a>
-      <a href="${runPath(run, '/bundle')}" download>Bundle for offline verification</a>
+      <a href="${runPath(run, '/report.html')}" download>HTML report</a>
+      <a href="${runPath(run, '/report.md')}" download>Markdown</a>
+      <a href="${runPath(run, '/report.json')}" download>JSON</a>
+      <a href="${runPath(run, '/bundle')}" download>Verifiable bundle</a>
       <a href="/compare?a=${encodeURIComponent(run)}">Compare with another run</a>
       ${ui !== undefined && html`<a href="${temporalPage(ui, report.answer.workflow, run)}" rel="noreferrer">Open in the Temporal UI</a>`}
     </nav>`,

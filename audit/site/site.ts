@@ -46,7 +46,7 @@ export function createSite(store: Archive, options: SiteOptions = {}): RequestLi
     if (request.method !== 'GET' && request.method !== 'HEAD')
       return refused(405, 'The audit log is read-only.')
     const answer = await readRecordPage(store, options, parseRequest(request), maySee)
-    return 'title' in answer ? framed(answer, frame) : answer
+    return 'title' in answer ? framed(answer, { ...frame, url: request.url }) : answer
   })
 }
 
@@ -81,6 +81,7 @@ export async function readRecordPage(
   return pageOf(request, {
     store: maySee ? await visiblePart(store, maySee) : store,
     ui,
+    trust: verify,
     verify: (run) => verifyRun(store, run, verify),
     examine: (rows) => examineRuns(store, rows, verify),
   })

@@ -39,6 +39,7 @@ test('a run without a seal has a note', async () => {
 test('a changed event is found in its run and not in another', async () => {
   const changed: Archive = {
     ...store,
+    snapshot: undefined,
     async *eventRows(run) {
       for await (const row of store.eventRows(run))
         yield run === 'r2' ? { ...row, text: String(row['text']).replace('"etcd-1"', '"etcd-9"') } : row
@@ -52,6 +53,7 @@ test('a changed event is found in its run and not in another', async () => {
 
 const withBlobs = (change: (row: Row) => readonly Row[]): Archive => ({
   ...store,
+  snapshot: undefined,
   async *blobRows(run) {
     for await (const row of store.blobRows(run)) yield* change(row)
   },
@@ -63,4 +65,17 @@ test.each<[string, (row: Row) => readonly Row[], string]>([
 ])('a %s blob is found', async (_what, change, message) => {
   const { wrong } = await verifyRun(withBlobs(change), 'r1')
   expect(wrong[0]?.message).toContain(message)
+})
+
+test('a blob and its event that are written during a verification raise no alarm', async () => {
+  const racing = (view: Archive): Archive => ({
+    ...view,
+    snapshot: view.snapshot && (async () => racing(await (view.snapshot?.() ?? view))),
+    async *blobRows(run) {
+      yield* view.blobRows(run)
+      await record(store, { run: 'r3', open: true, commands: 3, prints: 'late' })
+    },
+  })
+  expect(await verifyRun(racing(store), 'r3')).toMatchObject({ ok: true, events: 5 })
+  expect(await verifyRun(store, 'r3')).toMatchObject({ ok: true, events: 7 })
 })

@@ -12,9 +12,9 @@ const madeBy = '`quorate docs`'
 
 export const docs: Command = {
   name: 'docs',
-  usage: 'PAGE | [DIRECTORY ...] [--out DIR]',
+  usage: '[PAGE] | [DIRECTORY ...] [--out DIR]',
   summary: 'print a manual page, or generate a reference for all actions and runbooks',
-  details: `PAGE is a manual page, such as recover (the page "index" lists them all), or the name of a built-in runbook. Without PAGE, the command generates the reference.
+  details: `PAGE is a manual page, such as recover (default: the index), or the name of a built-in runbook. With a DIRECTORY or --out, the command generates the reference.
 The pages are Markdown with Mermaid diagrams. They cover the built-in runbooks, those in QUORATE_RUNBOOKS and those in
 the given directories. Only previously generated pages are overwritten.`,
   flags: {
@@ -22,9 +22,9 @@ the given directories. Only previously generated pages are overwritten.`,
   },
   positionals: { min: 0, max: Infinity },
   async run({ positionals, flags, terminal, environment, print }) {
-    const [page = '', another] = positionals
+    const [page = flags.text('out') === undefined ? 'index' : '', another] = positionals
     const { filesIn } = await import('../files/files-in.ts')
-    const hasRunbooks = existsSync(page) && filesIn(page, /\.ya?ml$/i)?.length !== 0
+    const hasRunbooks = positionals.length > 0 && existsSync(page) && filesIn(page, /\.ya?ml$/i)?.length !== 0
     const isPage =
       another === undefined &&
       !hasRunbooks &&

@@ -8,6 +8,7 @@ import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 import { readRules } from '../files/read-rules.ts'
 import { printList } from '../view/table.ts'
+import { timesText } from '../../views/schedule.ts'
 
 export const schedule: Command = {
   name: 'schedule',
@@ -102,13 +103,4 @@ function row(view: ScheduleView): readonly string[] {
   const { name, runbook, paused, nextMs, lastRun = '', lastOutcome = lastRun && 'unknown', by = '' } = view
   const next = nextMs === undefined ? '' : momentText(nextMs)
   return [name, runbook, timesText(view), paused ? 'paused' : next, lastOutcome, lastRun, by]
-}
-
-function timesText({ everyMs, cron = [] }: ScheduleTimes): string {
-  const every = everyMs === undefined ? [] : [`every ${minutesText(everyMs / 60_000)}`]
-  return [...every, ...cron.map((fields) => `at "${fields}" UTC`)].join(' and ')
-}
-
-function minutesText(minutes: number): string {
-  return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.round(minutes * 100) / 100}m`
 }

@@ -3,7 +3,7 @@ import { type Command, unknownName, exitCodes } from '../command.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { recordFlag } from '../record.ts'
 import { availableWidth, table } from '../view/table.ts'
-import { plainLine } from '../view/terminal.ts'
+import { alignedLine, plainLine } from '../view/terminal.ts'
 
 export const backups: Command = {
   name: 'backups',
@@ -58,7 +58,7 @@ if a destination is unreachable or a backup is broken.`,
       const { timelineLines } = await import('../../views/timelines.ts')
       for (const { cluster, latest, timelines } of clusters) {
         if (latest || timelines.length > 1)
-          for (const line of ['', ...timelineLines(cluster, timelines)]) terminal.out(plainLine(line))
+          for (const line of ['', ...timelineLines(cluster, timelines)]) terminal.out(alignedLine(line))
         if (!latest) continue
         const timeline = timelines.length > 1 ? `, timeline ${latest.timeline}` : ''
         terminal.out(

@@ -2,7 +2,7 @@ import type { RunSnapshot } from '../../client/run.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
 import { reachLines, renderView, stepLine } from './view.ts'
-import type { ViewOptions } from './terminal.ts'
+import { type ViewOptions, plainLine } from './terminal.ts'
 import { headlineLines } from '../../views/run/headline.ts'
 import { writeLines } from './view-lines.ts'
 import { lacksWorker } from '../../views/run/layout.ts'
@@ -39,7 +39,11 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
         )
         .toSorted(byTime)
         .flatMap((step) => [...headings(loops.get(step) ?? []), isPhase(step) ? asHeading(step) : step])
-        .map((step) => stepLine(step, '', options)),
+        .map((step) =>
+          step.blockedSinceMs === undefined
+            ? stepLine(step, '', options)
+            : plainLine(`${step.summary}: ${step.note}`),
+        ),
       ...(isNewSituation ? [...frame.slice(1), ...doneLines(run)] : []),
     ]
   }
@@ -99,6 +103,7 @@ function stateOf(view: StepView, now: number): string {
   if (isPhase(view)) return status === 'notNeeded' ? '-' : step
   if (isItem(view) && status === 'done') return '-'
   if (folded !== undefined) return `${step} ${Math.floor(folded / 100)}`
+  if (view.blockedSinceMs !== undefined) return `${step} blocked ${view.blockedSinceMs}`
   if (status !== 'running') return `${step} ${status} ${endedMs ?? ''}`
   return startedMs !== undefined && now - startedMs > LONG_MS ? `${step} running` : '-'
 }

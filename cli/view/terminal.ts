@@ -74,6 +74,9 @@ export function plainLine(text: string): string {
   return text.replace(/[\s\p{C}]+/gu, ' ').trim()
 }
 
+/** Like `plainLine`, but keeps the spaces that align a table or a chart. */
+export const alignedLine = (text: string): string => text.replace(/\p{C}+/gu, ' ').trimEnd()
+
 /** Returns the display width in columns. East Asian characters and emoji take two; style codes take none. */
 export const widthOf = (text: string): number => stringWidth(text)
 

@@ -1,6 +1,6 @@
 import type { Recovery } from '../../views/recovery.ts'
 import { outputViews } from '../../views/run/outputs.ts'
-import { hanging, plainLine } from './terminal.ts'
+import { hanging, plainLine, alignedLine } from './terminal.ts'
 
 /** Formats a run's outputs, labelled with their JSON names. Values are not truncated, so that users can copy paths. */
 export function outputLines(
@@ -13,7 +13,7 @@ export function outputLines(
   return views.flatMap(({ name, kind, lines }) => {
     if (kind === 'value' || lines.length === 0)
       return [`  ${name.padEnd(width)}  ${plainLine(lines[0] ?? (outputs[name] === '' ? '' : 'none'))}`]
-    const rows = lines.map((line) => line.replace(/[\n\r\t\p{C}]+/gu, ' ').trimEnd())
+    const rows = lines.map(alignedLine)
     const isWhole = (row: string) => kind !== 'list' || row.length <= columns - 4
     return [
       `  ${name}`,

@@ -46,7 +46,7 @@ function whyNoOutput({ shared }: Compiler, { type, of }: InputSource, inPart: bo
 
 /** Compiles the declaration of an input, or of the answer to a question. */
 export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource): InputSpec {
-  const { type, description, pattern, values, of, pick } = source
+  const { type, description, pattern, values, of, pick, choice } = source
   const defaultNode = childOf(node, 'default')
   checkKeys(compiler, node, source)
   if (type === 'duration')
@@ -60,7 +60,7 @@ export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource
     required: source.required ?? defaultNode === undefined,
     ...(pattern !== undefined && patternProblem(pattern) === undefined && { pattern }),
     ...defined({ min: bound(compiler, node, type, 'min'), max: bound(compiler, node, type, 'max') }),
-    ...defined({ values, of, pick }),
+    ...defined({ values, of, pick, choice }),
   }
   return defaultNode === undefined ? spec : withDefault(compiler, defaultNode, spec)
 }

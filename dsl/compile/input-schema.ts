@@ -23,6 +23,14 @@ export const inputSchema = z.strictObject({
     .enum(['host', 'member', 'time'])
     .describe('For a string or a list: the kind of value that the console form lets the user pick.')
     .optional(),
+  choice: z
+    .string()
+    .min(1)
+    .max(100)
+    .describe(
+      'A heading. The console form shows inputs with the same heading together, and asks for at least one.',
+    )
+    .optional(),
   of: z
     .string()
     .describe('For inputs of type output (parts only): the action that produces the output.')

@@ -18,6 +18,8 @@ export interface SystemDeclaration {
   readonly statusKey?: string
   /** `inspect` runs the diagnosis. The `look` permission allows it. */
   readonly runbooks: { readonly inspect: string; readonly backup?: string; readonly drill?: string }
+  /** Runbooks with the inputs `time` and `timeline`, least disruptive first, by the name of what they restore. */
+  readonly restores?: Readonly<Record<string, string>>
   /** The inputs with which the console starts `inspect`. */
   readonly consoleInputs: Values
   readonly alerts?: StandardAlerts

@@ -19,6 +19,8 @@ export interface InputSpec {
   readonly values?: readonly string[]
   /** For a string or list: the kind of picker that the console shows. It does not restrict the value. */
   readonly pick?: 'host' | 'member' | 'time'
+  /** The console asks for at least one of the inputs with this heading. */
+  readonly choice?: string
   /** For an `output`: the action that produces it. */
   readonly of?: string
 }

@@ -8,7 +8,7 @@ import { stringify } from 'yaml'
 import { openSigningKey } from '../../client/signing.ts'
 import { Cookies } from '../../console/login.ts'
 import { allocatePorts, type PortLease } from '../../lab/ports.ts'
-import { accessibilityProblems, browserPath, launchBrowser, shot } from '../support/browser.ts'
+import { accessibilityProblems, browserPath, launchBrowser, shot, sideBySide } from '../support/browser.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import { otherClient } from '../support/keys.ts'
 import { setBackup } from '../support/object-store.ts'
@@ -175,10 +175,44 @@ outputs:
     expect(await textOf(page)).toMatch(/done.*etcd-2\s+2027-03-01T02:00:30Z\s+h3.*ada \(verified\)/s)
   })
 
+  test('a click on the axis fills in the form, which restores a deleted key', async () => {
+    const client = otherClient(world.endpoints[0] ?? '')
+    await client.put('/app/setting').value('42')
+    const writtenMs = Date.now()
+    const ada = await logIn('ada', '/clusters/demo', { colorScheme: 'dark' })
+    const latest = ada.locator('svg a').last()
+    await eventually(async () => {
+      await client.put('tick').value(Date.now())
+      await button(ada, 'Check now').click()
+      const target = new URL((await latest.getAttribute('href', { timeout: 5000 })) ?? '', url)
+      expect(Date.parse(target.searchParams.get('input.time') ?? '')).toBeGreaterThan(writtenMs + 1000)
+    }, 180_000)
+    await expectUsable(ada, 'cluster-dark')
+    await latest.click()
+    await button(ada, 'Plan').click()
+    await ada.getByText('Fill in one of these fields.').waitFor()
+    expect(await ada.getByLabel('time (UTC)').inputValue()).toMatch(/^\d{4}-/)
+    await expectUsable(ada, 'form-dark')
+    await client.delete().key('/app/setting')
+    await ada.getByLabel('prefix').fill('/app/')
+    await button(ada, 'Plan').click()
+    await button(ada, /^Start/).click()
+    await ada.locator('.ask').waitFor()
+    const grace = await logIn('grace', new URL(ada.url()).pathname, phone)
+    await button(grace, 'Approve').click()
+    await ada.locator('main:not(:has([data-live]))').waitFor()
+    expect(await client.get('/app/setting').string()).toBe('42')
+    await grace.goto(`${url}/clusters/demo`)
+    await expectUsable(grace, 'cluster-phone')
+    await Promise.all([ada.close(), grace.close()])
+    client.close()
+  })
+
   test('a lost quorum is recovered with three clicks of two people, and nothing else decides', async () => {
     const client = otherClient(world.endpoints[0] ?? '')
     await client.put('kept').value('yes')
     const ada = await logIn('ada')
+    await ada.getByRole('link', { name: 'demo', exact: true }).click()
     await ada.getByText('1 member can fail without losing quorum').waitFor()
     await ada.getByText('earliest restorable time').waitFor()
     await expectUsable(ada, 'healthy')
@@ -194,6 +228,9 @@ outputs:
       throw new Error(`No recovery is offered:\n${await textOf(ada)}\n${log}`, { cause })
     })
     await expectUsable(ada, 'lost')
+    await ada.goto(url)
+    expect(await textOf(ada)).toContain('Quorum lost')
+    await expectUsable(ada, 'overview')
 
     await button(ada, /^Plan: Recover/).click()
     await button(ada, 'Start').waitFor()
@@ -209,6 +246,7 @@ outputs:
     expect(await textOf(bob)).toContain('does not allow you to answer')
     await expectUsable(grace, 'question-phone')
     await expectUsable(ada, 'question')
+    await sideBySide(browser, ['console-lost.png', 'console-question-phone.png'], 'console-readme.png')
 
     const hash = await grace.inputValue('[name=hash]')
     const [form, cookie] = [`decision=approve&ask=1&hash=${hash}`, await cookieOf(grace)]
@@ -230,13 +268,16 @@ outputs:
     await grace.goto(`${url}${path}?${form}`)
     await grace.getByLabel('Comment').press('Enter')
     await grace.goto(`${url}/waiting`)
+    await grace.locator('[aria-current=page] .count').getByText('1').waitFor()
+    expect(await ada.locator('header [aria-current=page]').innerText()).toBe('Runs')
+    expect(await bob.locator('.count').count()).toBe(0)
     await expectUsable(grace, 'waiting-phone')
 
     await button(grace, 'Approve').click()
     // The page reloads once the run has finished, and then has no live parts.
     await ada.locator('main:not(:has([data-live]))').getByText('Recovery from quorum loss.').waitFor()
     await expectUsable(ada, 'done')
-    await ada.goto(url)
+    await ada.getByRole('link', { name: 'Cluster demo' }).click()
     await ada.getByText('1 member can fail without losing quorum').waitFor()
     expect(await eventually(() => client.get('kept').string())).toBe('yes')
     client.close()
@@ -248,7 +289,7 @@ outputs:
         ['audit', 'list', '--recoveries', '--since', '90d', '--json'],
         settings,
       )
-      expect(out).toContain('"done"')
+      expect(out).not.toContain('"open"')
       return JSON.parse(out)
     }, 30_000)
     expect(recoveries).toMatchObject([
@@ -257,13 +298,16 @@ outputs:
         requester: 'ada (verified)',
         approvers: ['grace (verified)'],
         outageMostMs: expect.any(Number),
+        outageMs: expect.any(Number),
+        outageEvidence: expect.stringContaining('by etcd-inspect'),
       },
+      { kind: 'keys', restoredKeys: 1, emergency: false },
     ])
     const bob = await logIn('bob', '/recoveries')
     expect((await quorateProcess(['docs', 'console'], settings)).out).toContain('# The console')
-    expect(await textOf(bob)).toMatch(/cluster lost quorum.*grace \(verified\)/s)
+    expect(await textOf(bob)).toMatch(/Quorum lost.*grace \(verified\)/s)
     await expectUsable(bob, 'recoveries')
-    await bob.locator('tbody a').click()
+    await bob.locator('tbody a').first().click()
     await expectUsable(bob, 'report')
     expect((await bob.goto(`${url}/runbooks/etcd-backup`))?.status()).toBe(403)
   })

@@ -222,7 +222,7 @@ describe.each(sampled(['SQLite', 'Postgres', 'SQLite, refilled by the last relea
       },
     ])
     expect((await command('audit list --recoveries --csv')).out).toMatch(
-      /,"incomplete"\r\n.*"unknown.*,true\r\n$/,
+      /,"incomplete","kind",.*\r\n.*"unknown.*,true,"unknown",.*\r\n$/,
     )
   })
 

@@ -49,6 +49,20 @@ export async function shot(page: Page, name: string): Promise<void> {
   await page.screenshot({ path: join(artefacts, name) })
 }
 
+/** Joins screenshots into one picture for the manual. */
+export async function sideBySide(browser: Browser, parts: readonly string[], name: string): Promise<void> {
+  const page = await browser.newPage({ viewport: { width: 1630, height: 840 } })
+  const images = parts.map(
+    (part) =>
+      `<img height=800 style="border-radius:10px" src="data:image/png;base64,${readFileSync(join(artefacts, part), 'base64')}">`,
+  )
+  await page.setContent(
+    `<body style="margin:20px;display:flex;gap:20px;background:#c9d1e3">${images.join('')}`,
+  )
+  await shot(page, name)
+  await page.close()
+}
+
 /** Calls `work` with a new page. If it throws, the error contains the text of the page and its failed requests. */
 export async function inPage<Result>(work: (page: Page) => Promise<Result>): Promise<Result> {
   const browser = await launchBrowser()

@@ -35,8 +35,11 @@ export const reportPage = (base: string, run: string): string =>
   `${base.replace(/\/+$/, '')}/runs/${encodeURIComponent(run)}`
 
 /** The console URL of a run or of a runbook's form. If `base` is "", the result is just a path. */
-export const consolePage = (base: string, kind: 'live' | 'runbooks' | 'plans', name: string): string =>
-  `${base.replace(/\/+$/, '')}/${kind}/${encodeURIComponent(name)}`
+export const consolePage = (
+  base: string,
+  kind: 'live' | 'runbooks' | 'plans' | 'clusters',
+  name: string,
+): string => `${base.replace(/\/+$/, '')}/${kind}/${encodeURIComponent(name)}`
 
 /** A Temporal query clause that excludes helper workflows, such as locks, from a list of runs. */
 export const withoutHelpers = [

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { outputViews } from './outputs.ts'
+import { outputViews, adviceFirst, resultLines, withUnknowns } from './outputs.ts'
 
 test.each([
   ['run', 'quorate run x', ['quorate run x']],
@@ -8,4 +8,22 @@ test.each([
   ['person', '', ['Follow the advice manually.']],
 ])('shows a next step of kind %s with the command "%s"', (kind, command, lines) => {
   expect(outputViews({ next: { kind, command } })).toMatchObject([{ lines }])
+})
+
+test('a list of losses that could not be made is not shown as empty', () => {
+  const outputs = { lostObjects: [], moreObjects: 0, missingMembers: [], notKnown: [] }
+  expect(withUnknowns(outputs)).toEqual(outputs)
+  const unknown = expect.stringMatching(/^unknown/)
+  expect(withUnknowns({ ...outputs, notKnown: ['No data.'] })).toMatchObject({
+    lostObjects: unknown,
+    moreObjects: unknown,
+    missingMembers: [],
+  })
+})
+
+test('the status of a cluster that needs help is short and starts with the advice', () => {
+  const many = Array.from({ length: 9 }, (_, index) => `line ${index}`)
+  const next = { kind: 'run', command: 'quorate run etcd-recover' }
+  const lines = resultLines(adviceFirst({ summary: 'down', hosts: many, problems: many, advice: many, next }))
+  expect([lines.length, lines[2]?.spans]).toEqual([7, ['line 0']])
 })

@@ -1,6 +1,6 @@
 import { bytesText, elapsed } from '../../dsl/util/duration.ts'
-import { isRecord, recordOf } from '../../dsl/util/json.ts'
-import { countOf, shortened, alignedLines } from '../../dsl/util/text.ts'
+import { isRecord, recordOf, mapValues } from '../../dsl/util/json.ts'
+import { countOf, shortened, alignedLines, present } from '../../dsl/util/text.ts'
 import { withFindingCodes } from '../diagnosis.ts'
 import { withoutLossOutputs, type Recovery, recoveryFacts, wordingText } from '../recovery.ts'
 import { code, item, type Line, strong } from './lines.ts'
@@ -17,10 +17,23 @@ type Outputs = Readonly<Record<string, unknown>>
 
 /** Formats a run's outputs for display. For a recovery, its statistics replace the data loss outputs. */
 export const outputViews = (outputs: Outputs, recovery?: Recovery): readonly OutputView[] =>
-  Object.entries(withFindingCodes(recovery ? withoutLossOutputs(outputs) : outputs)).map(([name, value]) => ({
-    name,
-    ...viewOf(name, value),
-  }))
+  Object.entries(withFindingCodes(withUnknowns(recovery ? withoutLossOutputs(outputs) : outputs))).map(
+    ([name, value]) => ({
+      name,
+      ...viewOf(name, value),
+    }),
+  )
+
+/** If `notKnown` lists checks that failed, an empty list of losses does not mean that there were none. */
+export function withUnknowns<Value>(
+  outputs: Readonly<Record<string, Value>>,
+): Readonly<Record<string, Value | string>> {
+  const lengthOf = (value: unknown) => (Array.isArray(value) ? value.length : value)
+  if (!lengthOf(outputs['notKnown'])) return outputs
+  return mapValues(outputs, (value, name) =>
+    /^(lost|revived|unknown|more)[A-Z]/.test(name) && lengthOf(value) === 0 ? 'unknown, see notKnown' : value,
+  )
+}
 
 function viewOf(name: string, value: unknown): Omit<OutputView, 'name'> {
   if (value === null || value === '' || (Array.isArray(value) && value.length === 0))
@@ -62,6 +75,21 @@ export const labelOf = (name: string): string =>
   name
     .replace(/(?<=[a-z])(Bytes|Ms)$/, '')
     .replace(/(?<=[a-z\d])[A-Z][a-z]+/g, (word) => ` ${word === 'Id' ? 'ID' : word.toLowerCase()}`)
+
+const mostAdvice = 3
+
+/** Puts a diagnosis's advice first. If the cluster needs help, leaves the details to the report. */
+export function adviceFirst(outputs: Outputs): Outputs {
+  const { summary, advice, next, members, unknown } = outputs
+  if (!Array.isArray(advice) || !isRecord(next)) return outputs
+  if (next['kind'] === 'none') return { summary, advice, ...outputs }
+  const counts = [
+    advice.length > mostAdvice && countOf(advice.length - mostAdvice, 'more recommendation'),
+    Array.isArray(unknown) && unknown.length > 0 && countOf(unknown.length, 'incomplete check'),
+  ]
+  const report = present([...counts, 'the evidence']).join(', ')
+  return { summary, advice: advice.slice(0, mostAdvice), next, members: members ?? null, inTheReport: report }
+}
 
 const [mostOutputs, mostItems, longest] = [20, 12, 600]
 

@@ -329,6 +329,8 @@ export interface StepView {
   readonly endedMs?: number
   /** How many loop iterations with this status the line represents. Only used in runs of more than 1,000 lines. */
   readonly folded?: number
+  /** In a fleet: since when the cluster's run has been held up. `note` says why. */
+  readonly blockedSinceMs?: number
   /** When the current wait ends. */
   readonly untilMs?: number
   readonly note?: string

@@ -53,6 +53,7 @@ interface Cluster {
   state: FleetState
   startedMs?: number
   endedMs?: number
+  blockedSinceMs?: number | undefined
   /** The current phase of the run, or the reason for its failure. */
   note: string
 }
@@ -169,7 +170,8 @@ function receivePhase(all: readonly Cluster[], { run: id, phase }: PhaseOfRun): 
   const cluster = all.find((one) => one.run === id)
   if (cluster?.state !== 'running' && cluster?.state !== 'waiting') return
   cluster.state = phase === 'waiting' ? 'waiting' : 'running'
-  cluster.note = phaseNotes[phase] ?? ''
+  cluster.note = `${phaseNotes[phase] ?? ''}${phase === 'waiting' ? `; see quorate show ${id}` : ''}`
+  cluster.blockedSinceMs = phase in phaseNotes ? Date.now() : undefined
 }
 
 const phaseNotes: Readonly<Partial<Record<RunPhase, string>>> = {
@@ -187,12 +189,13 @@ function show(session: RunSession, all: readonly Cluster[]): void {
 function viewOf(all: readonly Cluster[]): RunView {
   return {
     phase: 'running',
-    steps: all.map(({ cluster, run: id, state, startedMs, endedMs, note }) => ({
+    steps: all.map(({ cluster, run: id, state, startedMs, endedMs, blockedSinceMs, note }) => ({
       step: cluster,
       summary: cluster,
       status: state === 'waiting' || state === 'checking' ? 'running' : state,
       depth: 0,
       ...defined({ startedMs, endedMs }),
+      ...((state === 'running' || state === 'waiting') && defined({ blockedSinceMs })),
       ...(state === 'pending' || state === 'done' ? {} : { note: note === '' ? id : `${id}: ${note}` }),
     })),
   }
@@ -201,7 +204,7 @@ function viewOf(all: readonly Cluster[]): RunView {
 function ending(session: RunSession, fleet: FleetLoaded, all: readonly Cluster[]): RunResult {
   const done = all.filter(({ state }) => state === 'done').length
   if (done < all.length) throw unfinished(session, fleet, all)
-  const clusters = all.map(({ state: _state, note: _note, ...output }) => output)
+  const clusters = all.map(({ state: _state, note: _note, blockedSinceMs: _since, ...output }) => output)
   return session.result(fleet.runbook, { clusters }, { done, skipped: 0, notNeeded: 0, failed: 0 })
 }
 

@@ -15,8 +15,7 @@ import {
 import { limitOf, momentOf } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { availableWidth, table } from '../../view/table.ts'
-import { plainLine, hanging } from '../../view/terminal.ts'
-import type { RecoveryRow } from '../../../audit/report/recoveries.ts'
+import { plainLine } from '../../view/terminal.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 
 const filterFlags = {
@@ -40,7 +39,7 @@ export const list: Command = {
     'TEXT is matched against the ID, runbook, cluster, reason and result. The audit log also includes runs that have expired from Temporal.',
   flags: {
     ...filterFlags,
-    recoveries: { help: 'list recoveries and restores, with cause, approver, outage and lost writes' },
+    recoveries: { help: 'list the runs that restored data or quorum, with outage and lost writes' },
     csv: { help: 'with --recoveries: print CSV for a spreadsheet' },
     limit: { value: 'N', help: 'the maximum number of runs (default 20, or 1000 with --recoveries)' },
     ...recordFlag,
@@ -65,36 +64,52 @@ export const list: Command = {
         if (total > runs.length)
           terminal.err(`${total - runs.length} more not shown. Raise --limit or add filters.`)
       }
-      const changed = runs.filter((run) => run.changed).map(({ workflow }) => plainLine(workflow))
-      if (changed.length === 0) return exitCodes.done
-      terminal.err(
-        `FAILED: the audit log was modified for ${changed.join(', ')}. Run \`quorate audit verify\`.`,
+      return reportModified(
+        runs.filter(({ changed }) => changed),
+        invocation,
       )
-      return exitCodes.failed
     }),
 }
 
-async function printRecoveries(store: Archive, query: RunQuery, { flags, terminal }: Invocation) {
-  const { listRecoveries, lostText, recoveriesCsv } = await import('../../../audit/report/recoveries.ts')
+function reportModified(runs: readonly { readonly workflow: string }[], { terminal }: Invocation) {
+  if (runs.length === 0) return exitCodes.done
+  const names = runs.map(({ workflow }) => plainLine(workflow)).join(', ')
+  terminal.err(`FAILED: the audit log was modified for ${names}. Run \`quorate audit verify\`.`)
+  return exitCodes.failed
+}
+
+async function printRecoveries(store: Archive, query: RunQuery, invocation: Invocation) {
+  const { flags, terminal } = invocation
+  const { listRecoveries } = await import('../../../audit/report/recoveries.ts')
+  const { recoveriesCsv } = await import('../../../audit/report/recoveries-csv.ts')
+  const { approverCell, flagsOf, kindNames, lossCell, outageCell } =
+    await import('../../../audit/report/recovery-row.ts')
   const listed = await listRecoveries(store, query)
-  const linesOf = (row: RecoveryRow) => [
-    plainLine(`${row.began}  ${row.cluster}  ${outcomeLabel(row.outcome).word}  ${row.workflow}`),
-    ...Object.entries({
-      cause: row.cause,
-      requester: row.requester,
-      approver: row.approvers.join(', ') || (row.incomplete ? 'none recorded' : 'none'),
-      outage: row.outage,
-      lost: lostText(row),
-    }).flatMap(([name, said]) => hanging(said, availableWidth(terminal), `  ${name.padEnd(11)}`, 13)),
-  ]
+  const heads = ['START', 'CLUSTER', 'KIND', 'FLAGS', 'OUTAGE', 'LOST', 'STATE', 'BY', 'APPROVER', 'RUN']
+  const rows = listed.recoveries.map((row) => [
+    row.began,
+    row.cluster,
+    kindNames[row.kind],
+    flagsOf(row)
+      .map(({ word }) => word)
+      .join(', '),
+    outageCell(row),
+    lossCell(row),
+    outcomeLabel(row.outcome).word,
+    row.requester,
+    approverCell(row),
+    row.workflow,
+  ])
   if (flags.on('json')) terminal.out(JSON.stringify(listed, null, 2))
   else if (flags.on('csv')) terminal.write(recoveriesCsv(listed.recoveries))
+  // A shortened cell could hide a flag.
   else
-    terminal.out(
-      listed.recoveries.map((row) => linesOf(row).join('\n')).join('\n\n') ||
-        'No matching recoveries in the audit log.',
-    )
+    terminal.out(rows.length > 0 ? table(heads, rows, Infinity) : 'No matching recoveries in the audit log.')
   if (!listed.isComplete) terminal.err('More results are available. Raise --limit or add filters.')
+  return reportModified(
+    listed.recoveries.filter(({ modified }) => modified),
+    invocation,
+  )
 }
 
 function queryOf(flags: Flags): RunQuery {

@@ -1,0 +1,73 @@
+import { tableOf } from '../audit/report/document.ts'
+import { type Content, html } from '../audit/report/markup.ts'
+import { lasted, moment } from '../audit/report/times.ts'
+import { badge, outcomeLabel } from '../audit/report/words.ts'
+import type { RunKind } from '../audit/record/store.ts'
+import { runPath } from '../audit/site/frame.ts'
+import { listSchedules } from '../client/schedule.ts'
+import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
+import { identityText } from '../dsl/policy/person.ts'
+import { isInspection } from '../dsl/systems.ts'
+import { timesText } from '../views/schedule.ts'
+import { ageHtml } from './markup.ts'
+import type { Visit } from './visit.ts'
+import type { RunSummary } from '../client/run.ts'
+import { stateWords } from '../views/run/run.ts'
+
+/** Renders a cluster's past and scheduled runs. */
+
+export async function scheduleTable({ connection, may }: Visit, cluster: string): Promise<Content> {
+  const schedules = (await listSchedules(connection, cluster)).filter((one) => may('look', chatTargetOf(one)))
+  if (schedules.length === 0)
+    return html`<p class="muted">No schedules found. Create one with <code>quorate schedule</code>.</p>`
+  return tableOf(
+    'Schedules by name',
+    schedules,
+    [
+      ['Schedule', ({ name }) => name, 'key'],
+      ['Runbook', ({ runbook }) => runbook],
+      ['When', timesText],
+      [
+        'Next (UTC)',
+        ({ paused, nextMs }) => (paused ? 'paused' : nextMs === undefined ? 'never' : moment(nextMs)),
+        'short',
+      ],
+      [
+        'Last run',
+        ({ lastRun, lastOutcome = 'unknown' }) =>
+          lastRun ? html`<a href="${runPath(lastRun)}">${lastOutcome}</a>` : 'none yet',
+      ],
+    ],
+    'cards',
+  )
+}
+
+export async function recentTable(
+  { store, may }: Visit,
+  kinds: readonly RunKind[],
+  open: readonly RunSummary[],
+): Promise<Content> {
+  const among = kinds.filter((kind) => !isInspection(kind.runbook) && may('look', chatTargetOf(kind)))
+  const runs = (await store.runs({ among, limit: 50 })).runs.filter(
+    ({ ended }) => ended?.outcome !== 'planned',
+  )
+  if (runs.length === 0) return html`<p class="muted">No runs found, apart from inspections and plans.</p>`
+  return tableOf(
+    'Newest first, without inspections and plans',
+    runs.slice(0, 8),
+    [
+      ['Run', ({ run, began }) => html`<a href="${runPath(run)}">${began?.title}</a>`, 'key'],
+      [
+        'Outcome',
+        ({ ended, workflow }) =>
+          stateWords(open.find(({ id }) => id === workflow) ?? {}) ||
+          badge(outcomeLabel(ended?.outcome ?? 'open')),
+        'short',
+      ],
+      ['Started by', ({ requester, began }) => identityText(requester ?? began ?? { by: '' })],
+      ['Started', ({ beganMs }) => ageHtml(beganMs), 'number'],
+      ['Duration', ({ ended }) => (ended ? lasted(ended.endedMs - ended.startedMs) : '–'), 'number'],
+    ],
+    'cards',
+  )
+}
