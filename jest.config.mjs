@@ -10,6 +10,9 @@ const esmOnly = [
   'get-east-asian-width',
   'strip-ansi',
   'ansi-regex',
+  'openid-client',
+  'oauth4webapi',
+  'jose',
 ]
 
 const product = [

@@ -79,7 +79,7 @@ export async function loginByOidc(environment: NodeJS.ProcessEnv) {
     issuer,
     clientId,
     clientSecret: setting(environment, 'QUORATE_OIDC_CLIENT_SECRET'),
-    scopes: setting(environment, 'QUORATE_OIDC_SCOPES') ?? 'openid profile groups',
+    scopes: setting(environment, 'QUORATE_OIDC_SCOPES'),
     nameClaim: setting(environment, 'QUORATE_OIDC_NAME_CLAIM') ?? 'preferred_username',
     groupsClaim: setting(environment, 'QUORATE_OIDC_GROUPS_CLAIM') ?? 'groups',
     sessionMs: sessionMsOf(environment),

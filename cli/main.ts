@@ -5,6 +5,7 @@ import { commands } from './commands/all.ts'
 import { normalizeArguments, readCommandLine } from './command-line.ts'
 import { explain } from './errors.ts'
 import { processTerminal } from './view/terminal.ts'
+import { applySettings } from './settings.ts'
 
 /** Runs the `quorate` command and returns its exit code. `argv` excludes the program name. Never throws. */
 export async function main(argv: readonly string[]): Promise<number> {
@@ -23,6 +24,7 @@ export async function main(argv: readonly string[]): Promise<number> {
       terminal.out(commandHelp(command))
       return exitCodes.done
     }
+    applySettings(environment, command.name, flags)
     if (namesProxy(environment))
       (await import('../activities/common/http/fetch-proxy.ts')).useProxies(environment)
     return await command.run({ positionals, flags, terminal, environment })

@@ -1,18 +1,27 @@
-import { ScheduleAlreadyRunning, ScheduleNotFoundError, ScheduleOverlapPolicy } from '@temporalio/client'
+import {
+  ScheduleAlreadyRunning,
+  ScheduleNotFoundError,
+  ScheduleOverlapPolicy,
+  WorkflowFailedError,
+} from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
 import { defined } from '../dsl/util/json.ts'
-import type { RunMemo } from '../workflows/contract/run-api.ts'
+import type { RunMemo, FleetRequest } from '../workflows/contract/run-api.ts'
 import { defaultTaskQueue, proofOf, type TemporalConnection, requireWorker } from './connection.ts'
-import { scheduleRequester } from '../dsl/policy/signed.ts'
-import { Rejected } from './errors.ts'
+import { scheduleRequester, schedulePrefix, type SignedStart } from '../dsl/policy/signed.ts'
+import { Rejected, Unreachable } from './errors.ts'
 import { summarizeRun } from './run.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { stateWords } from '../views/run/run.ts'
+import type { ParsedCalendar } from '../dsl/policy/calendar.ts'
+import { parseCron } from './parse-cron.ts'
+import { randomUUID } from 'node:crypto'
+import type { RunPhase } from '../workflows/contract/ports.ts'
 
 /** The times at which runs start. At least one field is set. */
 export interface ScheduleTimes {
   readonly everyMs?: number
-  /** Cron expressions with five fields, in UTC: `0 3 * * *`. */
+  /** Cron expressions in Temporal's syntax, in UTC by default: `0 3 * * *`. */
   readonly cron?: readonly string[]
 }
 
@@ -22,6 +31,8 @@ export interface ScheduleRequest extends ScheduleTimes {
   readonly runbook: string
   readonly inputs: Readonly<Record<string, Json>>
   readonly by: string
+  /** Set to start a fleet instead of one run. */
+  readonly fleet?: Omit<FleetRequest, 'runbook' | 'inputs'>
 }
 
 export interface ScheduleView extends ScheduleTimes {
@@ -31,6 +42,10 @@ export interface ScheduleView extends ScheduleTimes {
   readonly by?: string
   /** "" if there is no cluster. Absent for schedules created by 0.2.0 or earlier, which workers cannot admit. */
   readonly cluster?: string
+  /** The selection of a fleet. */
+  readonly clusters?: readonly string[]
+  /** The time zone of `cron`. Absent for schedules from 0.3.0, whose calendar is not signed. */
+  readonly zone?: string
   /** The key that signed the schedule. */
   readonly signer?: string
   readonly nextMs?: number
@@ -38,10 +53,51 @@ export interface ScheduleView extends ScheduleTimes {
   readonly lastRun?: string
   /** The state of the last run. Absent if Temporal no longer retains the run. */
   readonly lastOutcome?: string
+  readonly lastPhase?: RunPhase
 }
 
 /** After an outage, Temporal catches up only on runs that were due within this time. */
 const catchUpMs = 60 * 60_000
+
+function signedStart(connection: TemporalConnection, request: ScheduleRequest, calendar?: ParsedCalendar) {
+  const { name, runbook, inputs, by, everyMs, cron = [], fleet } = request
+  const schedule = { name, by, everyMs, cron, calendar }
+  const start: SignedStart = fleet
+    ? { id: name, kind: 'fleet', runbook: '', inputs: { ...fleet, runbook, inputs }, by, schedule }
+    : { id: name, kind: 'run', runbook, inputs, by, schedule }
+  const memo: RunMemo = { by: scheduleRequester(schedule), wait: true, ...proofOf(connection, start) }
+  return { start, memo }
+}
+
+/** Asks a worker whether it would admit the schedule's runs. Throws `Rejected` if not. */
+export async function requireAdmissible(
+  connection: TemporalConnection,
+  request: ScheduleRequest,
+): Promise<void> {
+  await requireWorker(connection)
+  const { client, taskQueue } = connection
+  const { start, memo } = signedStart(connection, request)
+  const input = { start, signature: memo.proof?.signature }
+  const why: unknown = await connection
+    .ask(
+      () =>
+        client.workflow.execute('quorateActivity', {
+          taskQueue,
+          workflowId: `quorate-check/${randomUUID()}`,
+          workflowTaskTimeout,
+          args: [{ activity: 'quorate.schedule', queue: taskQueue, input, timeoutMs: 90_000 }],
+        }),
+      120_000,
+    )
+    .catch((error: unknown) => {
+      if (!(error instanceof WorkflowFailedError)) throw error
+      throw new Unreachable(
+        'No worker could check the schedule, so it was not created. Check the workers and their versions with `quorate doctor`.',
+      )
+    })
+  if (typeof why === 'string')
+    throw new Rejected(`The schedule was not created, because it could never run. ${why}`)
+}
 
 /**
  * Creates a Temporal schedule for a runbook. A run is skipped if the previous one is still active, and is queued if its
@@ -52,24 +108,23 @@ export async function createSchedule(
   request: ScheduleRequest,
 ): Promise<void> {
   await requireWorker(connection)
-  const { name, runbook, inputs, by, everyMs, cron = [] } = request
+  const { name, runbook, inputs, by, everyMs, cron = [], fleet } = request
   const { taskQueue } = connection
-  const schedule = { name, by, everyMs, cron }
-  const proof = proofOf(connection, { id: name, kind: 'run', runbook, inputs, by, schedule })
-  const memo: RunMemo = { by: scheduleRequester(schedule), wait: true, ...proof }
+  const calendar = cron.length > 0 ? await parseCron(connection, cron) : undefined
+  const { start, memo } = signedStart(connection, request, calendar)
   const creating = () =>
     connection.client.schedule.create({
-      scheduleId: prefix + name,
+      scheduleId: schedulePrefix + name,
       spec: {
         ...(everyMs !== undefined && { intervals: [{ every: everyMs }] }),
-        ...(cron.length > 0 && { cronExpressions: [...cron] }),
+        ...(calendar && { cronExpressions: [...cron] }),
       },
       action: {
         type: 'startWorkflow',
-        workflowType: runbook,
+        workflowType: fleet ? 'quorateFleet' : runbook,
         workflowId: name,
         taskQueue,
-        args: [inputs],
+        args: [start.inputs],
         workflowTaskTimeout,
         memo: { ...memo },
       },
@@ -78,65 +133,76 @@ export async function createSchedule(
         runbook,
         by,
         cluster: typeof inputs['cluster'] === 'string' ? inputs['cluster'] : '',
-        ...defined({ signer: proof.proof?.signature?.signer, everyMs }),
+        ...defined({
+          signer: memo.proof?.signature?.signer,
+          everyMs,
+          clusters: fleet && [fleet.clusters].flat(),
+        }),
         taskQueue,
-        ...(cron.length > 0 && { cron: [...cron] }),
+        ...(calendar && { cron: [...cron], zone: calendar.zone }),
       },
     })
   try {
     await connection.ask(creating)
   } catch (error) {
-    // Temporal's client throws a TypeError when the server rejects the request as invalid.
-    if (error instanceof TypeError) throw new Rejected(invalidTimes(cron, error))
+    if (error instanceof TypeError) throw new Rejected(`Temporal rejected the schedule: ${error.message}`)
     if (!(error instanceof ScheduleAlreadyRunning)) throw error
     throw new Rejected(`Schedule ${name} already exists. Remove it with \`quorate unschedule ${name}\`.`)
   }
 }
 
-/** Lists the schedules of the connection's task queue, or only those of one cluster, sorted by name. */
+/** Lists the schedules of the connection's task queue, or only fleets and those of one cluster, sorted by name. */
 export async function listSchedules(
   connection: TemporalConnection,
   only?: string,
 ): Promise<readonly ScheduleView[]> {
-  return connection.ask(async () => {
-    const found: ScheduleView[] = []
-    for await (const { scheduleId, memo = {}, state, info } of connection.client.schedule.list()) {
-      const { runbook, by, cluster, signer, everyMs, cron, taskQueue = defaultTaskQueue } = memo
-      if (!scheduleId.startsWith(prefix) || taskQueue !== connection.taskQueue) continue
-      if (only !== undefined && cluster !== only) continue
-      const last = info.recentActions.at(-1)?.action.workflow.workflowId
-      const lastRun = last === undefined ? undefined : await summarizeRun(connection, last)
-      const next = info.nextActionTimes[0]?.getTime()
-      found.push({
-        name: scheduleId.slice(prefix.length),
-        runbook: typeof runbook === 'string' ? runbook : '',
-        paused: state.paused,
-        ...(typeof by === 'string' && { by }),
-        ...(typeof cluster === 'string' && { cluster }),
-        ...(typeof signer === 'string' && { signer }),
-        ...(typeof everyMs === 'number' && { everyMs }),
-        ...(Array.isArray(cron) && { cron: cron.map(String) }),
-        ...defined({ nextMs: next, lastRun: last }),
-        ...(lastRun && { lastOutcome: stateWords(lastRun) || 'running' }),
-      })
-    }
-    return found.toSorted((a, b) => (a.name < b.name ? -1 : 1))
-  })
+  return connection.ask(
+    async () => {
+      const found: ScheduleView[] = []
+      for await (const { scheduleId, memo = {}, state, info } of connection.client.schedule.list()) {
+        const {
+          runbook,
+          by,
+          cluster,
+          clusters,
+          zone,
+          signer,
+          everyMs,
+          cron,
+          taskQueue = defaultTaskQueue,
+        } = memo
+        if (!scheduleId.startsWith(schedulePrefix) || taskQueue !== connection.taskQueue) continue
+        if (only !== undefined && cluster !== only && clusters === undefined) continue
+        const last = info.recentActions.at(-1)?.action.workflow.workflowId
+        const lastRun = last === undefined ? undefined : await summarizeRun(connection, last)
+        const next = info.nextActionTimes[0]?.getTime()
+        found.push({
+          name: scheduleId.slice(schedulePrefix.length),
+          runbook: typeof runbook === 'string' ? runbook : '',
+          paused: state.paused,
+          ...(typeof by === 'string' && { by }),
+          ...(typeof cluster === 'string' && { cluster }),
+          ...(Array.isArray(clusters) && { clusters: clusters.map(String) }),
+          ...(typeof zone === 'string' && { zone }),
+          ...(typeof signer === 'string' && { signer }),
+          ...(typeof everyMs === 'number' && { everyMs }),
+          ...(Array.isArray(cron) && { cron: cron.map(String) }),
+          ...defined({ nextMs: next, lastRun: last, lastPhase: lastRun?.phase }),
+          ...(lastRun && { lastOutcome: stateWords(lastRun) || 'running' }),
+        })
+      }
+      return found.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    },
+    only === undefined ? 60_000 : undefined,
+  )
 }
 
 /** Deletes a schedule. Its active runs continue. Throws `Rejected` when there is no such schedule. */
 export async function deleteSchedule(connection: TemporalConnection, name: string): Promise<void> {
   try {
-    await connection.ask(() => connection.client.schedule.getHandle(prefix + name).delete())
+    await connection.ask(() => connection.client.schedule.getHandle(schedulePrefix + name).delete())
   } catch (error) {
     if (!(error instanceof ScheduleNotFoundError)) throw error
     throw new Rejected(`Schedule ${name} not found. See \`quorate schedules\`.`)
   }
-}
-
-const prefix = 'quorate/'
-
-function invalidTimes(cron: readonly string[], { message }: TypeError): string {
-  const given = cron.length === 0 ? 'these times' : cron.map((fields) => `"${fields}"`).join(' and ')
-  return `Temporal rejected ${given}: ${message.replace(/\.$/, '')}. Use five fields in UTC, such as "0 3 * * *" for 03:00 every night.`
 }

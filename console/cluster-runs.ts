@@ -13,11 +13,21 @@ import { ageHtml } from './markup.ts'
 import type { Visit } from './visit.ts'
 import type { RunSummary } from '../client/run.ts'
 import { stateWords } from '../views/run/run.ts'
+import { selectClusters } from '../dsl/inventory/select-clusters.ts'
 
 /** Renders a cluster's past and scheduled runs. */
 
-export async function scheduleTable({ connection, may }: Visit, cluster: string): Promise<Content> {
-  const schedules = (await listSchedules(connection, cluster)).filter((one) => may('look', chatTargetOf(one)))
+export async function scheduleTable(
+  { connection, may, inventory }: Visit,
+  cluster: string,
+): Promise<Content> {
+  const selects = (terms: readonly string[] = [cluster]) => {
+    const selected = selectClusters(terms, inventory.clusters)
+    return selected.ok && selected.names.includes(cluster)
+  }
+  const schedules = (await listSchedules(connection, cluster)).filter(
+    (one) => selects(one.clusters) && may('look', { runbook: one.runbook, clusters: [cluster] }),
+  )
   if (schedules.length === 0)
     return html`<p class="muted">No schedules found. Create one with <code>quorate schedule</code>.</p>`
   return tableOf(

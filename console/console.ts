@@ -10,7 +10,7 @@ import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { catalogueId, runPage } from '../views/pages/run-page.ts'
 import { clustersPage } from './clusters-page.ts'
 import { formPage, runbooksPage } from './form-page.ts'
-import { redirect, type Session, session } from './login.ts'
+import { redirect, type Session, session, logOut } from './login.ts'
 import { beginPlan, planPage, startPlanned } from './plan-page.ts'
 import { decideOnRun, livePage } from './run-page.ts'
 import { script } from './script.ts'
@@ -18,6 +18,7 @@ import { beginVisit, Forbidden, type Visit, type ConsoleParts } from './visit.ts
 import { waitingPage, waitingCount } from './waiting-page.ts'
 import { checkCluster, clusterPage } from './cluster-page.ts'
 import { live } from './markup.ts'
+import { temporalGate } from './temporal-gate.ts'
 
 /** `waiting` is the count for the navigation. */
 type ConsoleResponse = SiteResponse & { readonly waiting?: Content }
@@ -79,10 +80,17 @@ async function answerTo(
   if (ofLogin) return ofLogin
   if (parsed.path[0] === 'logout')
     return isPost
-      ? redirect('/logout', login.cookies.write('session', null, 0))
+      ? logOut(login, request)
       : person
         ? redirect('/')
-        : page('Logged out', html`<p><a href="/">Log in again</a></p>`)
+        : page(
+            'Logged out',
+            html`<p>
+              ${login.logoutUrl && 'You may still be logged in to your identity provider.'}
+              <a href="/">Log in again</a>
+            </p>`,
+          )
+  if (parsed.path[0] === 'temporal') return temporalGate(parts, request, parsed, person)
   if (parsed.path[0] === 'favicon.ico') return { status: 204, type: 'image/x-icon', body: '' }
   if (person !== undefined) {
     const visit = await beginVisit(parts, person, isPost ? await readForm(request) : parsed.query)
@@ -92,7 +100,7 @@ async function answerTo(
     ])
     return { ...answer, waiting }
   }
-  if (!isPost && request.headers['x-live'] === undefined) return login.challenge(request.url ?? '/')
+  if (!isPost && request.headers['x-live'] === undefined) return login.challenge(request)
   return errorPage(
     401,
     'Your session has expired',

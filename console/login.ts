@@ -23,7 +23,9 @@ export interface ConsoleLogin {
   /** Handles requests that are part of the login flow. Returns undefined for all others. */
   answer(request: IncomingMessage, parsed: SiteRequest): Promise<SiteResponse | undefined>
   /** Handles a page request from a user who is not logged in. */
-  challenge(path: string): Promise<SiteResponse>
+  challenge(request: IncomingMessage): Promise<SiteResponse>
+  /** Returns the page that ends the user's session with the provider, if there is one. */
+  logoutUrl?(request: IncomingMessage): Promise<string | undefined>
   /**
    * Returns the key that signs for a user, and the roles that the signature attests. If no roles are returned, they are
    * looked up by user name.
@@ -76,8 +78,26 @@ export class Cookies {
     return data && data.untilMs > Date.now() ? data.content : undefined
   }
 
+  /** Returns the names that have this start, oldest first. Source: RFC 6265, section 5.4. */
+  names({ headers: { cookie = '' } }: IncomingMessage, start: string): readonly string[] {
+    const own = cookie.split(/;\s*/).filter((one) => one.startsWith(this.#prefix + start))
+    return own.map((one) => one.slice(this.#prefix.length, one.indexOf('=')))
+  }
+
   #sign(name: string, text: string): string {
     return createHmac('sha256', this.#secret).update(`${name} ${text}`).digest('base64url')
+  }
+}
+
+/** The content security policy stops a form's redirect to another site, so the provider is reached by a refresh. */
+export async function logOut(login: ConsoleLogin, request: IncomingMessage): Promise<SiteFile> {
+  const cleared = ['session', 'token'].map((name) => login.cookies.write(name, null, 0))
+  const url = await login.logoutUrl?.(request)
+  if (url === undefined) return redirect('/logout', ...cleared)
+  return {
+    type: 'text/html',
+    body: 'Logging out',
+    headers: { refresh: `0; url=${url}`, 'set-cookie': cleared },
   }
 }
 

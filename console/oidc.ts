@@ -2,12 +2,13 @@ import * as openid from 'openid-client'
 import { z } from 'zod'
 import { errorPage } from '../audit/site/frame.ts'
 import { openSigningKey } from '../client/signing.ts'
-import { isUnnamed } from '../dsl/policy/person.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import { rolesOfGroups } from '../dsl/policy/vouched.ts'
 import { isLoopback } from '../dsl/util/address.ts'
 import { messageOf, oneLine } from '../dsl/util/text.ts'
 import { Cookies, type ConsoleLogin, sameSitePath, redirect } from './login.ts'
+import { defaultScopes, personIn } from './claims.ts'
+import { listed } from '../dsl/util/near.ts'
 
 export interface OidcSettings {
   /** The console's URL, as seen by the browser. */
@@ -15,7 +16,7 @@ export interface OidcSettings {
   readonly issuer: URL
   readonly clientId: string
   readonly clientSecret: string | undefined
-  readonly scopes: string
+  readonly scopes: string | undefined
   readonly nameClaim: string
   readonly groupsClaim: string
   readonly sessionMs: number
@@ -26,6 +27,9 @@ export interface OidcSettings {
 }
 
 const begun = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), path: z.string() })
+
+const mostLogins = 7
+const loginCookie = (state = ''): string => `login.${state.slice(0, 8)}`
 
 /** OpenID Connect with the authorization code flow and PKCE. Source: OpenID Connect Core 1.0, section 3.1. */
 export function oidcLogin(settings: OidcSettings): ConsoleLogin {
@@ -57,7 +61,7 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
   return {
     cookies,
     originOf: (host) => (host.toLowerCase() === url.host ? url.origin : undefined),
-    async challenge(path) {
+    async challenge(request) {
       const [state, nonce, verifier] = [
         openid.randomState(),
         openid.randomNonce(),
@@ -66,44 +70,71 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
       const code_challenge = await openid.calculatePKCECodeChallenge(verifier)
       const asked = {
         redirect_uri: callback.href,
-        scope: settings.scopes,
         state,
         nonce,
         code_challenge,
         code_challenge_method: 'S256',
       }
-      const cookie = cookies.write(
-        'login',
-        { state, nonce, verifier, path: path.slice(0, 1000) },
-        15 * 60_000,
-      )
+      // Each tab has its own cookie. The oldest are removed, because browsers send them all with every request.
+      const stored = [
+        ...cookies
+          .names(request, 'login.')
+          .slice(0, -mostLogins)
+          .map((name) => cookies.write(name, null, 0)),
+        cookies.write(
+          loginCookie(state),
+          { state, nonce, verifier, path: (request.url ?? '/').slice(0, 600) },
+          15 * 60_000,
+        ),
+      ]
       return discover().then(
-        (known) => redirect(openid.buildAuthorizationUrl(known, asked).href, cookie),
+        (known) => {
+          const scope = settings.scopes ?? defaultScopes(settings, known.serverMetadata().scopes_supported)
+          return redirect(openid.buildAuthorizationUrl(known, { ...asked, scope }).href, ...stored)
+        },
         (error: unknown) => failed(503, error),
       )
     },
-    async answer(request, { path }) {
+    async answer(request, { path, query }) {
       if (`/${path.join('/')}` !== callback.pathname) return undefined
-      const login = cookies.read(request, 'login', begun)
+      const login = cookies.read(request, loginCookie(query.text('state')), begun)
       if (login === undefined) return errorPage(400, 'The login attempt has expired', 'Open the page again.')
       try {
-        const { name, groups } = await readPerson(
+        const { name, groups, token } = await readPerson(
           await discover(),
           new URL(request.url ?? '', url),
           login,
           settings,
         )
+        const policy = await settings.policy()
+        if (!policy || rolesOfGroups(policy, signer, groups).length === 0)
+          return errorPage(
+            403,
+            'Not permitted',
+            `${name} is not in any group that has a role in the policy. The provider's "${settings.groupsClaim}" claim has: ${listed(groups, 200) || 'nothing'}. The names under "groups" in the policy must match exactly.`,
+          )
         // Cookies are limited to 4 kB, and a user may be in hundreds of groups.
-        const used = new Set(Object.values((await settings.policy())?.groups ?? {}).flat())
-        const person = { name, groups: groups.filter((group) => used.has(group)) }
+        const used = new Set(Object.values(policy.groups ?? {}).flat())
         return redirect(
           sameSitePath(login.path),
-          cookies.write('session', person, settings.sessionMs),
-          cookies.write('login', null, 0),
+          cookies.write(
+            'session',
+            { name, groups: groups.filter((group) => used.has(group)) },
+            settings.sessionMs,
+          ),
+          cookies.write('token', token.length < 2800 ? token : '', settings.sessionMs),
+          cookies.write(loginCookie(login.state), null, 0),
         )
       } catch (error) {
         return failed(403, error)
       }
+    },
+    /** Source: OpenID Connect RP-Initiated Logout 1.0, section 2. */
+    async logoutUrl(request) {
+      const known = await discover().catch(() => undefined)
+      if (known?.serverMetadata().end_session_endpoint === undefined) return undefined
+      const token = cookies.read(request, 'token', z.string())
+      return openid.buildEndSessionUrl(known, token ? { id_token_hint: token } : {}).href
     },
     credentials({ groups }, policy) {
       const roles = policy ? rolesOfGroups(policy, signer, groups) : []
@@ -112,12 +143,20 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
   }
 }
 
-/** Selects the client authentication method, Basic by default. Source: OpenID Connect Discovery 1.0, section 3. */
+/**
+ * Selects the client authentication method, Basic by default. Source: OpenID Connect Discovery 1.0, section 3. The
+ * library also escapes `-`, `.` and `_`, which some providers do not decode: https://github.com/panva/oauth4webapi/issues/165.
+ */
 const basicOrPost =
   (secret: string): openid.ClientAuth =>
-  (server, ...others) => {
+  (server, client, body, headers) => {
     const isBasic = server.token_endpoint_auth_methods_supported?.includes('client_secret_basic') ?? true
-    return (isBasic ? openid.ClientSecretBasic : openid.ClientSecretPost)(secret)(server, ...others)
+    if (isBasic)
+      headers.set(
+        'authorization',
+        `Basic ${btoa([client.client_id, secret].map(encodeURIComponent).join(':'))}`,
+      )
+    else openid.ClientSecretPost(secret)(server, client, body, headers)
   }
 
 /** Reads the user's name and groups. Some providers put the claims in the ID token, others only in UserInfo. */
@@ -136,10 +175,7 @@ async function readPerson(
   const claims = isWhole
     ? ofToken
     : { ...(await openid.fetchUserInfo(provider, tokens.access_token, ofToken.sub)), ...ofToken }
-  const name = claims[nameClaim]
-  if (typeof name !== 'string' || name.length > 200 || isUnnamed(name))
-    throw new Error(`the provider sent no name in the "${nameClaim}" claim (set by QUORATE_OIDC_NAME_CLAIM)`)
-  return { name, groups: [claims[groupsClaim]].flat().filter((group) => typeof group === 'string') }
+  return { ...personIn(claims, { nameClaim, groupsClaim }), token: tokens.id_token ?? '' }
 }
 
 function whyFailed(error: unknown): string {
@@ -148,6 +184,6 @@ function whyFailed(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? ` (${error.cause.message})` : ''
   return oneLine(
     isOfProvider ? `${error.error} ${error.error_description ?? ''}` : `${messageOf(error)}${cause}`,
-    300,
+    600,
   )
 }

@@ -13,6 +13,7 @@ import type { Visit } from './visit.ts'
 import { listedState } from '../views/run/headline.ts'
 import { titleOf } from '../views/run/layout.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { own } from '../dsl/util/json.ts'
 
 const [mostOpen, mostQuestions] = [500, 50]
 
@@ -21,7 +22,7 @@ export const listOpenRuns = ({ connection }: Visit) => listRuns(connection, { op
 export const runLinks = (runs: readonly RunSummary[]): Content =>
   runs.length > 0 &&
   html`<ul>
-    ${runs.map((run) => html`<li><a href="${consolePage('', 'live', run.id)}">${withCluster(run.runbook === 'quorateIncident' ? 'Alert' : run.runbook, run.cluster)}</a> <span class="${run.phase === 'waiting' ? 'bad state' : ''}">${listedState(run)}</span></li>`)}
+    ${runs.map((run) => html`<li><a href="${consolePage('', 'live', run.id)}">${withCluster(own({ quorateIncident: 'Alert', quorateFleet: 'Fleet' }, run.runbook) ?? run.runbook, run.cluster)}</a> <span class="${run.phase === 'waiting' ? 'bad state' : ''}">${listedState(run)}</span></li>`)}
   </ul>`
 
 async function readOpenRuns(visit: Visit) {

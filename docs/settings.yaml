@@ -85,6 +85,9 @@ groups:
     QUORATE_HOME:
       - The absolute path of Quorate's state directory on this machine.
       - '`$XDG_STATE_HOME/quorate`, otherwise `~/.quorate`'
+    QUORATE_SETTINGS:
+      - A file of `NAME=VALUE` lines with defaults for the other settings. `./` starts a path next to that file.
+      - for root, those of [the installation](../how-to/install.md)
     QUORATE_BY:
       - Your name in the audit log.
       - '`USER@MACHINE`'
@@ -116,7 +119,7 @@ groups:
       - none
     QUORATE_OIDC_SCOPES:
       - The scopes to request.
-      - '`openid profile groups`'
+      - '`openid profile`, and `email` and `groups` if offered'
     QUORATE_OIDC_NAME_CLAIM:
       - The claim that contains the user's name. Choose one that users cannot change.
       - '`preferred_username`'

@@ -24,3 +24,6 @@ export const isInspection = (runbook: string | undefined): boolean =>
 
 /** Returns the standard alerts of the system that an alert's name belongs to. */
 export const alertsLike = (name: string) => systems.find(({ alerts }) => alerts?.all.test(name))?.alerts
+
+/** The inspections, backups and drills of all kinds. */
+export const routineRunbooks = systems.flatMap(({ runbooks }) => Object.values(runbooks))

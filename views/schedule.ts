@@ -6,7 +6,9 @@ export function timesText({
   readonly cron?: readonly string[]
 }): string {
   const every = everyMs === undefined ? [] : [`every ${minutesText(everyMs / 60_000)}`]
-  return [...every, ...cron.map((fields) => `at "${fields}" UTC`)].join(' and ')
+  return [...every, ...cron.map((fields) => `at "${fields}"${fields.includes('TZ=') ? '' : ' UTC'}`)].join(
+    ' and ',
+  )
 }
 
 function minutesText(minutes: number): string {

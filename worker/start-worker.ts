@@ -50,6 +50,7 @@ import { messageOf } from '../dsl/util/text.ts'
 import { readOwnRecovery } from './record/own-recovery.ts'
 import { recordedRuns } from './record/recorded-runs.ts'
 import type { WorkerParts } from './parts.ts'
+import { keepCheckingSchedules } from './monitoring/missed-schedules.ts'
 
 /** Temporal is unreachable. The message includes the address and what to do next. */
 export class UnreachableError extends Error {
@@ -210,6 +211,8 @@ async function serve(
   const keepers = [followers, marks.keep(), ...silences.map((one) => one.keep()), keepCatalogue(parts)]
   const isLocked = async (cluster: string) => (await openLock(client, { cluster })) !== undefined
   keepers.push(keepDroppingOutdated({ inventory: configuration.inventory, archive, say, isLocked }))
+  if (watching || configuration.notify !== undefined)
+    keepers.push(keepCheckingSchedules(parts, (all) => watching?.schedules(all)))
   if (configuration.continuousBackup)
     keepers.push(keepContinuousBackups(parts, (name) => followers.has(name)))
   const ended = runThenClose(worker, [...keepers, environment, collecting, record, connection])

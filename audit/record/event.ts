@@ -134,6 +134,7 @@ export interface RunAdmitted {
   readonly signer?: string | undefined
   readonly roles?: readonly string[] | undefined
   readonly standing?: StandingStart | undefined
+  readonly creator?: string | undefined
   readonly claimedBy?: string | undefined
   readonly rule?: string | undefined
   readonly parent?: string

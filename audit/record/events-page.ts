@@ -49,6 +49,7 @@ const admission = {
   signer,
   roles,
   standing: 'for a run that was started automatically: `schedule`, `alert` or `continuous-backup`',
+  creator: 'For a scheduled run: the user who created the schedule',
   claimedBy: 'for a confirmed request: the name that the request claimed',
   rule: 'the rule under `allow` that permits the start',
   parent: 'the key of the fleet or incident that started the run',

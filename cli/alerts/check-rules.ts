@@ -3,6 +3,11 @@ import { whyNotUnattended } from '../../dsl/alerts/unattended.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { suggest } from '../../dsl/util/near.ts'
+import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
+import { permit, inspection, noInventory } from '../../dsl/policy/permit.ts'
+import { governs, type Policy } from '../../dsl/policy/policy.ts'
+import { fits } from '../../dsl/util/wildcard.ts'
+import { own } from '../../dsl/util/json.ts'
 
 /** Checks each rule against its runbooks. Returns one sentence per problem. */
 export function ruleProblems(
@@ -24,6 +29,7 @@ export function ruleProblems(
           ...(name === runbook ? inputProblems(program, inputs) : []),
         ]
       })
+      .concat(whyUnreachable(rules, index))
       .map((problem) => `Rule ${index + 1}: ${problem}`),
   )
 }
@@ -33,8 +39,45 @@ function inputProblems({ name, inputs: specs }: Program, given: object): readonl
   const missing = Object.entries(specs).filter(
     ([input, { required }]) => required && input !== 'cluster' && !Object.hasOwn(given, input),
   )
+  const literals = Object.entries(given).flatMap(([input, value]) =>
+    typeof value === 'object' || unknown.includes(input) ? [] : [[input, String(value)] as const],
+  )
+  const checked = checkInputs(specs, Object.fromEntries(literals))
+  const invalid = checked.ok
+    ? []
+    : checked.problems.filter((one) => literals.some(([input]) => input === one.input))
   return [
+    ...invalid.map((one) => inputProblemsText([one])),
     ...unknown.map((input) => `${name} has no input "${input}". ${suggest(input, Object.keys(specs)) ?? ''}`),
     ...missing.map(([input]) => `${name} requires the input "${input}".`),
   ]
+}
+
+function whyUnreachable(rules: AlertRules['rules'], index: number): readonly string[] {
+  const later = rules[index]?.match ?? {}
+  const first = rules.findIndex(({ match }) =>
+    Object.entries(match).every(
+      ([label, pattern]) => Object.hasOwn(later, label) && fits(pattern, own(later, label) ?? ''),
+    ),
+  )
+  return first >= 0 && first < index
+    ? [`It never applies, because rule ${first + 1} matches all its alerts first. Move it up.`]
+    : []
+}
+
+/** Returns one sentence for each rule that the policy allows on no cluster. */
+export function blockedRules({ rules }: AlertRules, policy: Policy | undefined): readonly string[] {
+  if (!governs(policy)) return []
+  return rules.flatMap(({ runbook: proposed, unattended = [] }, index) => {
+    const needs = [
+      ...[inspection, ...unattended].map((name) => ['run', name] as const),
+      ...(proposed ? [['plan', proposed] as const] : []),
+    ]
+    const refusal = needs
+      .map(([ability, runbook]) =>
+        permit(policy, { standing: 'alert', ability, target: { runbook } }, noInventory),
+      )
+      .find((one) => !one.ok)
+    return refusal ? `Alert rule ${index + 1}: ${refusal.why}` : []
+  })
 }

@@ -11,9 +11,10 @@ import { untilInterrupted } from '../interrupt.ts'
 import { startReceiver } from './receiver.ts'
 import { sendAlerts } from '../../client/send-alerts.ts'
 import { loadAlertRules } from '../../worker/alerts/alert-rules.ts'
-import { ruleProblems } from './check-rules.ts'
+import { ruleProblems, blockedRules } from './check-rules.ts'
 import { workersHavePolicy } from '../policy-advice.ts'
 import { invalidValue } from '../flag-values.ts'
+import { loadPolicy } from '../../worker/settings/policy.ts'
 
 /** Receives alerts until Ctrl-C. Throws `UsageError`. */
 export async function serveAlerts(invocation: Invocation): Promise<void> {
@@ -80,7 +81,12 @@ async function keptRules(
     const rules = await loadAlertRules(named && resolve(named))
     if (good && JSON.stringify(rules) === JSON.stringify(good)) return good
     const found = rules.rules.length === 0 ? [] : await loadLocalRunbooks(environment)
-    const problems = ruleProblems(rules, programsOf(found), await loadActionSpecs(environment))
+    const policy =
+      rules.rules.length === 0 ? undefined : await loadPolicy(setting(environment, 'QUORATE_POLICY'))
+    const problems = [
+      ...ruleProblems(rules, programsOf(found), await loadActionSpecs(environment)),
+      ...blockedRules(rules, policy),
+    ]
     if (problems.length > 0) throw new UsageError(`${named} has errors.\n${problems.join('\n')}`)
     return (good = rules)
   }

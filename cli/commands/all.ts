@@ -32,12 +32,14 @@ import { version } from './version.ts'
 import { worker } from './worker.ts'
 import { serve } from './serve.ts'
 import { cliPlugins } from '../plugins.ts'
+import { installCommands } from './install.ts'
 
 /** All commands, in the order that `quorate help all` lists them. */
 export const commands: readonly ResolvedCommand[] = [
   demo,
   up,
   orLocal('lists', down),
+  ...installCommands,
   worker,
   withInventoryCheck(serve),
   withInventoryCheck(doctor, 'lists'),

@@ -9,7 +9,8 @@ export const doctor: Command = {
   usage: '[--host HOST] [--notify] [--strict]',
   summary: 'check the installation and suggest fixes',
   details: `Checks the settings, Temporal, the workers and their versions, the audit log, keys and their file permissions,
-notifications, and SSH login to each host. Run it as a worker's user, with that worker's settings. It changes nothing.
+schedules, notifications, and SSH login to each host. Run it as a worker's user, with that worker's settings. After \`quorate install\`,
+run it as root, which also checks the separation of the services. It changes nothing.
 
 Exits with code 4 if Temporal or a worker is unavailable, and with code 1 for any other problem.`,
   flags: {

@@ -7,24 +7,29 @@ import { durationOf, integerOf } from '../flag-values.ts'
 import { afterStart, startFlags } from '../follow-run.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 
+export const fleetFlags = {
+  clusters: { multiple: true, value: 'SELECTION', help: 'the clusters to run on; can be repeated' },
+  'at-once': { value: 'N', help: 'how many clusters to run concurrently after the canary (default 1)' },
+  canary: { value: 'CLUSTER', help: 'the first cluster (default: the first by name)' },
+  soak: {
+    value: 'DURATION',
+    help: 'how long each cluster must stay healthy before the next one starts, such as 10m',
+  },
+  'keep-going': { help: 'continue with the other clusters after a failure' },
+}
+
 export const fleet: Command = {
   name: 'fleet',
   usage: 'RUNBOOK --clusters SELECTION [--at-once N] [--canary C] [--soak D] [--input NAME=VALUE ...]',
   summary: 'run a runbook on many clusters, one after another',
   details: `Validates the inputs for all clusters, then starts a regular run on each: first the canary
 alone, then up to --at-once at a time. A cluster is done when its run has succeeded and the cluster has been healthy for --soak.
-The fleet run stops at the first cluster that fails. While a run is waiting for a decision, no new run starts.
+The fleet run stops at the first cluster that fails, unless you pass --keep-going. While a run is waiting for a decision, no new run starts.
 
 SELECTION is a list of names (a,b), patterns (prod-*) and labels from the inventory (env=prod, env=prod&region=eu). A
 leading ! excludes clusters (!prod-eu).`,
   flags: {
-    clusters: { multiple: true, value: 'SELECTION', help: 'the clusters to run on; can be repeated' },
-    'at-once': { value: 'N', help: 'how many clusters to run concurrently after the canary (default 1)' },
-    canary: { value: 'CLUSTER', help: 'the first cluster (default: the first by name)' },
-    soak: {
-      value: 'DURATION',
-      help: 'how long each cluster must stay healthy before the next one starts, such as 10m',
-    },
+    ...fleetFlags,
     input: inputFlags.input,
     ...startFlags,
   },
@@ -32,7 +37,7 @@ leading ! excludes clusters (!prod-eu).`,
   async run(invocation) {
     const { positionals, flags, environment } = invocation
     const [runbook = ''] = positionals
-    const request = requestOf(runbook, flags)
+    const request = fleetRequestOf(runbook, flags)
     const reason = flags.text('reason')
     return withConnection(invocation, async (connection) => {
       const { startFleet } = await import('../../client/start-fleet.ts')
@@ -42,7 +47,7 @@ leading ! excludes clusters (!prod-eu).`,
   },
 }
 
-function requestOf(runbook: string, flags: Flags): FleetRequest {
+export function fleetRequestOf(runbook: string, flags: Flags): FleetRequest {
   const clusters = flags.texts('clusters')
   if (clusters.length === 0)
     throw new UsageError(
@@ -54,5 +59,12 @@ function requestOf(runbook: string, flags: Flags): FleetRequest {
   const [canary, soak] = [flags.text('canary'), flags.text('soak')]
   if (soak !== undefined) durationOf('--soak', soak)
   const atOnce = integerOf('--at-once', flags.text('at-once') ?? '1', 1, 99)
-  return { runbook, clusters, inputs, atOnce, ...defined({ canary, soak }) }
+  return {
+    runbook,
+    clusters,
+    inputs,
+    atOnce,
+    ...defined({ canary, soak }),
+    ...(flags.on('keep-going') && { keepGoing: true }),
+  }
 }

@@ -31,6 +31,9 @@ import { checkNotifications } from './notices.ts'
 import { checkPolicy, checkStarts } from './policy.ts'
 import { checkAuditLog } from './record.ts'
 import { checkTemporal, checkWorkers } from './temporal.ts'
+import { checkSchedules } from './schedules.ts'
+import { checkServices } from './services.ts'
+import { blockedRules } from '../alerts/check-rules.ts'
 
 export interface Examination {
   /** A worker's environment variables. */
@@ -43,7 +46,7 @@ export interface Examination {
 
 const settings = findingsOf('settings')
 
-/** Checks an installation. Every check yields at least one finding. Throws `UsageError` for an unknown host. */
+/** Checks an installation. Every check that applies yields at least one finding. Throws `UsageError` for an unknown host. */
 export async function examine(asked: Examination): Promise<readonly DoctorFinding[]> {
   const findings: DoctorFinding[] = []
   /** Turns an error into a finding, so that the other checks still run. */
@@ -86,6 +89,8 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
           ownRunbooks(),
           ...configuration.runbooks.filter((path) => existsSync(path)),
         ])
+        for (const text of blockedRules(await loadAlertRules(configuration.alerts), rules.policy))
+          findings.push(findingsOf('policy').problem(text, 'Change the alert rule or the policy.'))
         return checkPolicy(rules.policy, rules.inventory, {
           hasAlerts: configuration.alerts !== undefined,
           runbooks: runbooks.map(({ name }) => name),
@@ -96,6 +101,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       findings.push(...found)
       const usable = found.some(({ state }) => state === 'problem') ? undefined : connection
       if (usable) await add('workers', () => checkWorkers(usable))
+      if (usable) await add('schedules', () => checkSchedules(usable))
       await add('record', () => checkAuditLog(configuration, usable))
       if (usable && rules)
         await add('policy', () => checkStarts(rules.policy, rules.inventory, usable, environment))
@@ -112,9 +118,10 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       inventory && hosts && add('hosts', () => checkHosts(inventory, hosts)),
     ])
   }
+  await add('services', () => checkServices(environment))
   const all = doctorChecks.flatMap((check) => {
     const found = findings.filter((one) => one.check === check)
-    return found.length > 0
+    return found.length > 0 || check === 'schedules' || check === 'services'
       ? found
       : findingsOf(check).unknown('Could not run this check.', 'Fix the problems above first.')
   })

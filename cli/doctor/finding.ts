@@ -6,6 +6,8 @@ export const doctorChecks = [
   'record',
   'keys',
   'policy',
+  'schedules',
+  'services',
   'notices',
   'hosts',
 ] as const

@@ -12,7 +12,10 @@ import { continuousClusters } from '../../worker/steps/continuous-backup.ts'
 import { findUnadmitted } from '../open-admissions.ts'
 import { withRecord } from '../record.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
-import { systemOf } from '../../dsl/systems.ts'
+import { systemOf, isInspection } from '../../dsl/systems.ts'
+import { isListed } from '../../dsl/policy/two-people.ts'
+import type { Archive } from '../../audit/record/archive.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 
 const { ok, warning, problem } = findingsOf('policy')
 
@@ -122,7 +125,31 @@ export async function checkStarts(
       ),
     ),
     ...schedules,
+    ...(await withRecord({ environment }, (store) => checkPeople(policy, store))),
     ...open.map(({ id }) => stops(policy, `the active run ${id}`, 'Adopt it with `quorate policy adopt`.')),
+  ]
+}
+
+/** Names the recent users whom the two-person rule cannot tell apart from the users of other signers. */
+async function checkPeople(policy: Policy, store: Archive): Promise<readonly DoctorFinding[]> {
+  if (policy.signers === undefined) return []
+  const names = new Set<string>()
+  const among = (await store.runKinds()).filter(({ runbook }) => !isInspection(runbook))
+  for (const { run } of (await store.runs({ among, limit: 1000 })).runs)
+    for (const { name, data } of await store.eventsNamed(run, [
+      'run.admitted',
+      'decision.checked',
+      'person.refused',
+    ])) {
+      const { by, signer, standing } = recordOf(name === 'person.refused' ? data.entry : data)
+      if (typeof by === 'string' && signer && !standing && !isListed(policy, by)) names.add(by)
+    }
+  if (names.size === 0) return []
+  return [
+    warning(
+      `The policy does not list ${listed([...names], 50)}. They count as a second person only for users of the same signer, such as the console.`,
+      'List another name of a user under "aliases", and a different person under "roles".',
+    ),
   ]
 }
 

@@ -261,3 +261,14 @@ tests:
               labels: '{alertname="QuorateChangesBehind", severity="warning", cluster="prod", place="never"}',
               value: 1,
             }
+  - name: one of two schedules has missed its time
+    interval: 1m
+    input_series:
+      - { series: 'quorate_worker_ready{instance="a"}', values: '1x130' }
+      - { series: 'quorate_schedule_overdue_seconds{instance="a", schedule="late"}', values: '0+60x130' }
+      - { series: 'quorate_schedule_overdue_seconds{instance="a", schedule="fine"}', values: '0x130' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples:
+          - { labels: '{alertname="QuorateScheduleMissed", schedule="late", severity="warning"}', value: 1 }

@@ -144,3 +144,11 @@ groups:
         annotations:
           summary: Not all certificates of {{ $labels.cluster }} have been checked in the last 8 days.
           action: Run `quorate run etcd-inspect --cluster {{ $labels.cluster }}` and schedule it.
+
+      - alert: QuorateScheduleMissed
+        expr: max by (schedule) (quorate_schedule_overdue_seconds) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The schedule {{ $labels.schedule }} has missed its time.
+          action: Run `quorate doctor`, and answer or cancel the run that holds it up.

@@ -14,7 +14,7 @@ export const personOf = (name: string): string => name.toLowerCase().replace(/@.
 
 /** True if a name is only a placeholder: `someone`, `…`, or a client identity such as `4711@laptop`. */
 export const isUnnamed = (name: string): boolean =>
-  /^(\P{L}*|someone|webui|temporal-.*|frontend-service)$/u.test(personOf(name))
+  !/^\d+$/.test(name) && /^(\P{L}*|someone|webui|temporal-.*|frontend-service)$/u.test(personOf(name))
 
 /** Resolves an alias, such as a login name, to the name used in the policy's roles. */
 export function canonicalName(

@@ -2,6 +2,7 @@ import { runOptionsKey } from '../program/run-options.ts'
 import { canonicalText } from '../util/canonical.ts'
 import { type Json, mapIn } from '../util/json.ts'
 import type { DecisionName } from './decision-names.ts'
+import type { ParsedCalendar } from './calendar.ts'
 
 /** A signature over the `signedText` of a statement. */
 export interface Signature {
@@ -60,6 +61,8 @@ export interface SignedSchedule {
   readonly by: string
   readonly everyMs?: number | undefined
   readonly cron?: readonly string[] | undefined
+  /** The meaning of `cron`. Schedules from 0.3.0 lack it. */
+  readonly calendar?: ParsedCalendar | undefined
 }
 
 export interface SignedStart {
@@ -76,6 +79,9 @@ export interface SignedStart {
 
 export const scheduleRequester = ({ name, by }: SignedSchedule): string => `schedule ${name}, made by ${by}`
 
+/** Starts the Temporal ID of each of Quorate's schedules. */
+export const schedulePrefix = 'quorate/'
+
 export const isSchedule = (requester: string): boolean => requester.startsWith('schedule ')
 
 export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): SignedStatement {
@@ -84,6 +90,9 @@ export function startStatement({ namespace, taskQueue }: Audience, start: Signed
   const signed = { id, kind, runbook, inputs, by, override: [...new Set(override)].toSorted(), schedule }
   return { format: 'quorate-start/1', ...{ namespace, taskQueue }, ...signed }
 }
+
+/** The requester of the snapshots that a continuous backup takes. */
+export const backupRequester = 'continuous backup'
 
 /** The name under which the alert receiver signs. */
 export const alertSender = 'alert'

@@ -496,22 +496,27 @@ test('a fleet, a schedule and the continuous backup run by inheritance and stand
     { data: { by: 'ada', signer: 'ada', rule: 'operators' } },
   ])
 
-  expect(await quorate('bob', 'schedule', 'etcd-inspect', '-c', 'demo', '--every', '1h')).toMatchObject({
+  expect(
+    await quorate('ada', 'schedule', 'etcd-rolling-restart', '-c', 'demo', '--every', '1h'),
+  ).toMatchObject({
     code: 2,
-    err: expect.stringContaining('A schedule is not allowed to run etcd-inspect'),
+    err: expect.stringContaining('A schedule is not allowed to run etcd-rolling-restart'),
   })
   await createSchedule(as('bob'), {
     name: 'nightly',
     runbook: 'etcd-backup',
     inputs: demo,
     by: 'bob',
-    everyMs: 4000,
+    cron: ['CRON_TZ=Asia/Kolkata 0/8 * * * * * *'],
   })
+  // This becomes a request, which must not hold up the scheduled times.
+  await world.connection.client.schedule.getHandle('quorate/nightly').trigger()
   const scheduled = async () =>
     (await listRuns(world.connection)).filter(({ id }) => id.startsWith('nightly-'))
   await until('a scheduled backup', async () => (await scheduled()).some(({ phase }) => phase === 'done'))
   await deleteSchedule(world.connection, 'nightly')
-  const id = (await scheduled())[0]?.id ?? ''
+  const id = (await scheduled()).find(({ phase }) => phase === 'done')?.id ?? ''
+  expect(ofName(await eventsOf({ id }), 'run.admitted')).toMatchObject([{ data: { creator: 'bob' } }])
   const { memo = {} } = await world.connection.client.workflow.getHandle(id).describe()
   const early = await world.connection.client.workflow.start('etcd-backup', {
     taskQueue: 'quorate',

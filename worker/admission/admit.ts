@@ -75,13 +75,14 @@ async function admitStart(parts: Admitting, candidate: Applicant, checked: Loade
       requirements,
       digest: digestOfInputs(loaded),
     }
-    const { by, signer, roles } = data
+    const { by, signer, roles, creator } = data
     return {
       loaded: {
         ...checked,
         by,
         ...(signer !== undefined && { signer }),
         ...(roles && { roles }),
+        ...(creator !== undefined && { creator }),
         ...(isRequest && { isRequest }),
       },
       events: [
@@ -107,7 +108,10 @@ export const abilitiesToStart = (
   overrides: readonly string[],
 ): readonly Ability[] => (kind === 'plan' ? ['plan'] : overrides.length > 0 ? ['run', 'override'] : ['run'])
 
-type Origin = Pick<RunAdmitted, 'by' | 'signer' | 'roles' | 'standing' | 'claimedBy' | 'rule' | 'parent'> & {
+type Origin = Pick<
+  RunAdmitted,
+  'by' | 'signer' | 'roles' | 'standing' | 'creator' | 'claimedBy' | 'rule' | 'parent'
+> & {
   readonly approval?: DecisionChecked
 }
 
@@ -124,7 +128,7 @@ function permitted(
   const [rule] = subjects.map((subject) =>
     requirePermission(policy, subject, abilitiesToStart(kind, overrides), target, inventory),
   )
-  return { by, signer, roles, standing, rule }
+  return { by, signer, roles, standing, rule, ...(standing === 'schedule' && { creator: person }) }
 }
 
 /**
@@ -139,14 +143,14 @@ async function inherited(
   const { cluster, ...inputs } = isJsonMap(given) ? given : {}
   const refusal = new InputError(`The ${admitted?.kind} that started this run is not authorized to start it.`)
   if (!admitted || starter.overrides.length > 0) throw refusal
-  const { by, signer, roles, standing, claimedBy, rule } = admitted
+  const { by, signer, roles, standing, creator, claimedBy, rule } = admitted
   if (admitted.kind === 'fleet') {
     const isSame =
       loaded.hash === began?.hash && (admitted.digest ?? digestOfInputs(began)) === digestOfInputs({ inputs })
     const isOwn =
       starter.kind === 'run' && isSame && admitted.target.clusters.some((name) => name === cluster)
     if (!isOwn || !(await ledger.claim({ parent, cluster }, run.key))) throw refusal
-    return { by, signer, roles, standing, claimedBy, rule, parent }
+    return { by, signer, roles, standing, creator, claimedBy, rule, parent }
   }
   if (!target.clusters.every((name) => admitted.target.clusters.includes(name))) throw refusal
   const starts = digestOf({ runbook: target.runbook, inputs: given })

@@ -2,7 +2,7 @@ import { InputError } from '../../activities/common/failure.ts'
 import { digestOf } from '../../audit/record/chain.ts'
 import type { DecisionChecked, RunAdmitted } from '../../audit/record/event.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { canonicalName, isAmong, personOf } from '../../dsl/policy/person.ts'
+import { canonicalName, isAmong } from '../../dsl/policy/person.ts'
 import { governs, type Policy } from '../../dsl/policy/policy.ts'
 import { covers, type Harm, harmText } from '../../dsl/program/harm.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
@@ -13,12 +13,13 @@ import type { DecisionCheck, DecisionVerdict } from '../../workflows/contract/ru
 import { coveredBy, withRequirements } from '../../workflows/decisions/requirements.ts'
 import { checkSignature } from '../../workflows/decisions/signature.ts'
 import { authorOf } from '../../workflows/decisions/update-argument.ts'
-import { whyNotAllowed, whyNotInAdvance } from '../../workflows/decisions/who-may.ts'
+import { whyNotAllowed, whyNotInAdvance, othersOf } from '../../workflows/decisions/who-may.ts'
 import { abilitiesToStart, admissionEvent, checkedEvent } from './admit.ts'
 import { type Authority, findEntry, requirePermission } from './authority.ts'
 import { currentExecution } from './execution.ts'
 import type { LedgerEntry } from './ledger.ts'
 import { outageIn } from '../../dsl/util/outage.ts'
+import { whyNotAnother } from '../../dsl/policy/two-people.ts'
 
 /** Implements the `quorate.decision` activity. `tellEverybody` sends a notification to all channels. */
 export async function checkDecision(
@@ -47,7 +48,10 @@ export async function checkDecision(
   // A pre-approval uses the roles from the admission, which is checked below.
   const isByAdmission = update === '' && governs(policy) && policy.groups !== undefined
   const asked = { decision, by, signer, roles, policy, requester: '', approval: terms, emergency }
-  const why = isByAdmission ? undefined : whyNotAllowed(asked)
+  const people = policy.signers ? current : policy
+  const why = isByAdmission
+    ? undefined
+    : (whyNotAllowed(asked) ?? whyNotAnother(people, { by, signer }, emergency ? [] : (check.others ?? [])))
   if (why !== undefined) return { why }
   try {
     if (governs(policy)) await recordDecision(authority, policy, check, { by, signer, roles })
@@ -135,10 +139,15 @@ function requireAuthority(
     requirements,
   )
   const emergency = data.emergency && { signer }
+  const others =
+    decision === 'approve' && !emergency && (standing === undefined || standing === 'schedule')
+      ? othersOf(approval, policy, { ...admission, by: admission.creator ?? requester })
+      : []
   const why =
     update === ''
       ? whyNotInAdvance({ policy, by, signer, roles }, approval)
-      : whyNotAllowed({ decision, by, signer, roles, policy, requester, approval, emergency })
+      : (whyNotAllowed({ decision, by, signer, roles, policy, requester, approval, emergency }) ??
+        whyNotAnother(policy, data, others))
   if (why !== undefined) throw new InputError(why)
   const abilities = [
     'decide',
@@ -176,11 +185,11 @@ export function isApproved(
   needed: Harm,
   { requirements }: RunAdmitted,
   approvals: readonly DecisionChecked[],
+  policy: Policy,
 ): boolean {
   const covering = approvals.filter(({ harm }) => harm && covers(harm, needed))
   const { people = 1 } = withRequirements({ harm: needed }, requirements)
-  return (
-    covering.some(({ emergency }) => emergency) ||
-    new Set(covering.map(({ by }) => personOf(by))).size >= people
-  )
+  const distinct: DecisionChecked[] = []
+  for (const one of covering) if (whyNotAnother(policy, one, distinct) === undefined) distinct.push(one)
+  return covering.some(({ emergency }) => emergency) || distinct.length >= people
 }

@@ -5,7 +5,6 @@ import { digestOf } from '../../audit/record/chain.ts'
 import type { RunAdmitted, RunBegan } from '../../audit/record/event.ts'
 import { permit, targetOf } from '../../dsl/policy/permit.ts'
 import { governs } from '../../dsl/policy/policy.ts'
-import type { ActionSpec } from '../../dsl/program/action-spec.ts'
 import { isAtLeast } from '../../dsl/program/harm.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
@@ -22,6 +21,8 @@ import { Recent } from './ledger.ts'
 import { findCallSite } from './steps.ts'
 import { systemOf, systems } from '../../dsl/systems.ts'
 import { own } from '../../dsl/util/json.ts'
+import { whyNotRead } from './reads.ts'
+import type { NamingAction } from '../start/named-inputs.ts'
 
 interface AdmittedRun {
   readonly key: string
@@ -53,13 +54,10 @@ export class Gate {
    * Checks an action call. If the approvals in the request cannot be trusted, returns a function that reads the run's
    * approvals from the audit log.
    */
-  async action(
-    { name, effect }: Pick<ActionSpec, 'name' | 'effect'>,
-    request: ActionRequest,
-  ): Promise<Pick<Attempt, 'approvals'>> {
+  async action(action: NamingAction, request: ActionRequest): Promise<Pick<Attempt, 'approvals'>> {
     const run = await this.#run(request.run)
     if (run === undefined) return {}
-    const { key, admitted } = run
+    const [{ key, admitted }, { name, effect }] = [run, action]
     if (admitted?.kind === 'fleet' || admitted?.kind === 'incident') {
       const { cluster, hash: _hash, ...others } = request.with
       this.#require(
@@ -74,6 +72,7 @@ export class Gate {
     const { ledger, policy: readPolicy, inventory } = this.#authority
     const policy = await readPolicy()
     if (!governs(policy) || !admitted || admitted.adoptedBy !== undefined) return {}
+    if (effect === 'read') await this.#requireReadable(run, action, request)
     const readApprovals = async () => validApprovals(policy, await ledger.read(key), await inventory())
     for (const { guard } of request.overrides ?? []) {
       const isOverridden = (await readApprovals()).some(
@@ -88,16 +87,17 @@ export class Gate {
     return {
       approvals: async (needed) =>
         isAtLeast(needed.kind, from)
-          ? { from, given: isApproved(needed, admitted, await readApprovals()) ? [needed] : [] }
+          ? { from, given: isApproved(needed, admitted, await readApprovals(), policy) ? [needed] : [] }
           : undefined,
     }
   }
 
-  async preview({ action, request, unknown }: PreviewRequest): Promise<void> {
+  async preview({ action, request, unknown }: PreviewRequest, spec?: NamingAction): Promise<void> {
     const run = await this.#run(request.run)
     if (run === undefined) return
     this.#require((run.admitted?.kind ?? 'plan') === 'plan', 'only a plan can preview actions')
     await this.#site(run, action, request, unknown)
+    if (spec) await this.#requireReadable(run, spec, request)
   }
 
   async preflight(request: PreflightRequest): Promise<void> {
@@ -224,6 +224,19 @@ export class Gate {
     if (site === undefined)
       throw this.#refusal('its action or inputs do not match any step of the admitted program')
     return site
+  }
+
+  async #requireReadable(
+    { admitted }: AdmittedRun,
+    action: NamingAction,
+    request: ActionRequest,
+  ): Promise<void> {
+    const policy = await this.#authority.policy()
+    const why =
+      admitted &&
+      governs(policy) &&
+      whyNotRead(action, request.with, admitted, policy, await this.#authority.inventory())
+    if (why) throw this.#refusal(why)
   }
 
   #requireClusters({ admitted }: AdmittedRun, clusters: readonly unknown[]): void {

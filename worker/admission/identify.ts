@@ -13,6 +13,7 @@ import {
   type Signature,
   startStatement,
   type StartProof,
+  backupRequester,
 } from '../../dsl/policy/signed.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { IncidentLoadRequest } from '../../workflows/contract/incident.ts'
@@ -23,6 +24,7 @@ import { admitsRuns, type Authority, findEntry } from './authority.ts'
 import { currentExecution, type ExecutionStart, readStart } from './execution.ts'
 import type { LedgerEntry } from './ledger.ts'
 import { isDue } from './schedule-times.ts'
+import { calendarSchema } from '../../dsl/policy/calendar.ts'
 
 /** Who or what started a run, as far as a worker can verify. */
 export interface Starter {
@@ -66,7 +68,7 @@ export async function identify(
   const { id, key } = asked.run
   if (admits && proof.ticket && kind === 'run' && overrides.length === 0)
     if (await authority.ledger.useTicket(ticketOf(id, asked.runbook, asked.inputs), key, start.atMs))
-      return { ...claimed, by: 'continuous backup', signer: 'worker', standing: 'continuous-backup' }
+      return { ...claimed, by: backupRequester, signer: 'worker', standing: 'continuous-backup' }
   const { schedule } = proof
   const starter: Starter = schedule
     ? { ...claimed, by: scheduleRequester(schedule), standing: 'schedule', person: named(schedule.by).by }
@@ -103,6 +105,7 @@ const proofSchema = z.object({
       by: z.string(),
       everyMs: z.number().optional(),
       cron: z.array(z.string()).optional(),
+      calendar: calendarSchema.optional(),
     })
     .optional(),
 })

@@ -6,6 +6,7 @@ import { withResponseTimeout } from '../monitoring/answer-within.ts'
 
 /** An active run. Anyone can start a workflow under any name, so fields may be unreported. Those are `unknown`. */
 export interface OpenRunSeen {
+  readonly id?: string
   readonly runbook: string
   /** Empty if the run has no cluster. */
   readonly cluster: string
@@ -31,9 +32,10 @@ export async function readOpenRuns(client: Client, taskQueue: string): Promise<r
 const mostListed = 10_000
 const mostAsked = 100
 
-function asListed({ typedSearchAttributes: attributes }: WorkflowExecutionInfo): OpenRunSeen {
+function asListed({ typedSearchAttributes: attributes, workflowId: id }: WorkflowExecutionInfo): OpenRunSeen {
   const get = (name: string) => attributes.get(defineSearchAttributeKey(name, SearchAttributeType.KEYWORD))
   return {
+    id,
     runbook: get('QuorateRunbook') ?? 'unknown',
     cluster: get('QuorateCluster') ?? '',
     state: get('QuorateState') ?? 'unknown',
@@ -45,6 +47,7 @@ async function asAnswered(client: Client, { workflowId }: WorkflowExecutionInfo)
     client.workflow.getHandle(workflowId).query<RunStatus>('status'),
   )
   return {
+    id: workflowId,
     runbook: run.hash === '' ? 'unknown' : run.runbook,
     cluster: run.cluster ?? '',
     state: view.phase,

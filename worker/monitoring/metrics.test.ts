@@ -31,6 +31,7 @@ test('what is unknown has no sample, and labels name only clusters of the invent
   expect(samples(await metrics.text(known, 10_000), told)).toEqual([
     'quorate_worker_knows{what="runs"} 1',
     'quorate_worker_knows{what="clusters"} 1',
+    'quorate_worker_knows{what="schedules"} 0',
     'quorate_runs_open{runbook="r",cluster="",state="waiting"} 2',
     'quorate_run_wait_seconds{runbook="r",cluster=""} 7',
     'quorate_cluster_backup_age_seconds{cluster="prod"} 9',
@@ -40,6 +41,7 @@ test('what is unknown has no sample, and labels name only clusters of the invent
   expect(samples(await metrics.text(unknown), told)).toEqual([
     'quorate_worker_knows{what="runs"} 0',
     'quorate_worker_knows{what="clusters"} 0',
+    'quorate_worker_knows{what="schedules"} 0',
   ])
 })
 

@@ -7,6 +7,7 @@ import type { UpkeepFact } from '../record/upkeep.ts'
 import { defaultKind } from '../../dsl/systems.ts'
 import { endpointsOf } from '../../dsl/inventory/sections.ts'
 import type { CompleteUntilTimes } from '../../activities/engine/action/background.ts'
+import type { ScheduleHealth } from './missed-schedules.ts'
 
 export type WorkerMetrics = Awaited<ReturnType<typeof createWorkerMetrics>>
 
@@ -18,6 +19,7 @@ export interface GaugedState {
   readonly runs: readonly OpenRunSeen[] | undefined
   /** For each cluster with a continuous backup, the time up to which each destination is complete. */
   readonly changes?: ReadonlyMap<string, CompleteUntilTimes> | undefined
+  readonly schedules?: readonly ScheduleHealth[] | undefined
   readonly breakGlass: boolean
 }
 
@@ -65,7 +67,7 @@ export async function createWorkerMetrics() {
   const up = gauge('worker_check_ok', '1 if the latest check passed.', 'check')
   const read = gauge(
     'worker_knows',
-    '1 if the worker could read the active runs or the cluster facts.',
+    '1 if the worker could read the active runs, the cluster facts or the schedules.',
     'what',
   )
   const breakGlass = gauge('record_break_glass', '1 if QUORATE_AUDIT_BREAK_GLASS is set.')
@@ -94,6 +96,13 @@ export async function createWorkerMetrics() {
     'cluster',
     'place',
   )
+  const overdue = gauge(
+    'schedule_overdue_seconds',
+    'Time since a schedule first missed its time, or 0.',
+    'schedule',
+    'runbook',
+    'cluster',
+  )
   const version = packageVersion()
   const runbookLabel = boundedLabel()
 
@@ -104,6 +113,9 @@ export async function createWorkerMetrics() {
     for (const [check, works] of health.works) up.set({ check }, Number(works))
     read.set({ what: 'runs' }, Number(runs !== undefined))
     read.set({ what: 'clusters' }, Number(facts !== undefined))
+    read.set({ what: 'schedules' }, Number(state.schedules !== undefined))
+    for (const { name, missed, ...labels } of state.schedules ?? [])
+      overdue.set({ schedule: name, ...labels }, missed ? (nowMs - missed.dueMs) / 1000 : 0)
     breakGlass.set(Number(state.breakGlass))
     for (const one of clusters) {
       const { name, kind = defaultKind } = one

@@ -33,13 +33,14 @@ export async function startWatching(
   let clusters: readonly Cluster[] = []
   let openRuns: (() => Promise<readonly OpenRunSeen[] | undefined>) | undefined
   let wholeTimes: (() => Promise<GaugedState['changes']>) | undefined
+  let schedules: GaugedState['schedules']
   let failedWriteMs = -Infinity
   let isFollowing = true
 
   const metricsPage = async (): Promise<ListenerAnswer> => {
     const [runs, changes] = await Promise.all([openRuns?.(), wholeTimes?.()])
     const facts = isFollowing ? follower.facts() : undefined
-    const state = { health, clusters, facts, runs, changes, breakGlass: breakGlass !== undefined }
+    const state = { health, clusters, facts, runs, changes, schedules, breakGlass: breakGlass !== undefined }
     const text = await metrics.text(state)
     return { status: 200, text, type: 'text/plain; version=0.0.4; charset=utf-8' }
   }
@@ -83,6 +84,7 @@ export async function startWatching(
         isFollowing = why === undefined
       })
     },
+    schedules: (all: typeof schedules) => void (schedules = all),
     stopping: () => void (health.phase = 'stopping'),
     close() {
       end.abort()

@@ -1,12 +1,11 @@
 import { lockLabel } from '../../dsl/program/lock.ts'
-import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
+import type { Client } from '@temporalio/client'
 import { identityText } from '../../dsl/policy/person.ts'
 import type { RunRow } from '../../audit/record/store.ts'
 import { type Recovery, recoveryLines } from '../../views/recovery.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
-import type { ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
-import { asJson } from '../../audit/record/from-run.ts'
 import { downMembersIn } from '../../dsl/inventory/down-members.ts'
+import { announceOnce } from './announce-once.ts'
 
 /**
  * Runs older than this are not announced. Otherwise a new audit log would trigger a notification for every terminated
@@ -15,8 +14,7 @@ import { downMembersIn } from '../../dsl/inventory/down-members.ts'
 const newsMs = 3_600_000
 
 /**
- * Sends a notification for a run that Temporal terminated or timed out, since such a run cannot send one itself. The
- * workflow ID prevents duplicates when there are several workers.
+ * Sends a notification for a run that Temporal terminated or timed out, since such a run cannot send one itself.
  */
 export async function announceTerminated(
   client: Client,
@@ -44,14 +42,5 @@ export async function announceTerminated(
     down,
     text: `${title}${locked === undefined ? '' : ` (${locked})`}: terminated, started by ${identityText(began)}. ${[ended.message, ...(recovery ? recoveryLines(recovery) : [])].join('\n')}`,
   }
-  await client.workflow
-    .start<ElsewhereWorkflow>('quorateActivity', {
-      taskQueue,
-      workflowId: `quorate-notice/${key}`,
-      workflowIdReusePolicy: 'REJECT_DUPLICATE',
-      args: [{ activity: 'quorate.notify', queue: taskQueue, input: asJson(request), timeoutMs: 60_000 }],
-    })
-    .catch((error: unknown) => {
-      if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error
-    })
+  await announceOnce(client, taskQueue, key, request)
 }

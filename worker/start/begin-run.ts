@@ -29,6 +29,8 @@ import { type Loaded, loadRunbook } from './load.ts'
 import { recordBeginning, recordPlan } from '../record/put-on-record.ts'
 import { own } from '../../dsl/util/json.ts'
 import type { WorkerParts } from '../parts.ts'
+import { isSchedule, schedulePrefix } from '../../dsl/policy/signed.ts'
+import { ScheduleNotFoundError } from '@temporalio/client'
 
 /** Loads a run's runbook, validates the request and records the start of the run. Throws `InputError`. */
 export async function beginRun(request: LoadRequest, parts: WorkerParts): Promise<LoadedRun> {
@@ -109,7 +111,11 @@ export async function beginFleet(request: FleetLoadRequest, parts: WorkerParts):
   const asked = { ...request, runbook: '', inputs: input }
   const starter = await identify(authority, await parts.policy(), asked, true)
   const inventory = await environment.inventory()
-  const { loaded: first, ...fleet } = await loadFleet(input, { directories, catalogue, inventory })
+  const { loaded: first, ...fleet } = await loadFleet(
+    input,
+    { directories, catalogue, inventory },
+    isSchedule(starter.by),
+  )
   const loaded = await withContext(first, run, starter, parts)
   const named = targetOfRun(loaded, undefined, inventory)
   const target = targetOf({ ...named, clusters: [...named.clusters, ...fleet.clusters] }, inventory)
@@ -121,7 +127,7 @@ export async function beginFleet(request: FleetLoadRequest, parts: WorkerParts):
 export async function withContext(
   loaded: Loaded,
   run: LoadRequest['run'],
-  { by: person, signer, policy, overrides, isRequest }: Starter,
+  { by: person, signer, policy, overrides, isRequest, standing, person: creator }: Starter,
   parts: WorkerParts,
 ): Promise<LoadedRun> {
   const { attributes, heartbeatTimeoutMs, ui, recordUrl, consoleUrl } = parts
@@ -141,7 +147,9 @@ export async function withContext(
     ...loaded,
     ...(policy !== undefined && { policy }),
     by: person,
+    ...(standing === 'schedule' && creator !== undefined && { creator }),
     ...(signer !== undefined && { signer }),
+    ...(isRequest && (await untilNextTime(parts, run.id))),
     attributes: await attributes(),
     heartbeatTimeoutMs,
     evidence: true,
@@ -155,6 +163,25 @@ export async function withContext(
     ...(recordUrl !== undefined && { reportUrl: reportPage(recordUrl, run.key) }),
     ...(consoleUrl !== undefined && { consoleUrl: consolePage(consoleUrl, 'live', run.id) }),
   }
+}
+
+async function untilNextTime(
+  { client }: WorkerParts,
+  runId: string,
+): Promise<Pick<LoadedRun, 'requestUntilMs'>> {
+  const name = seriesOf(runId)
+  const found =
+    name === undefined
+      ? undefined
+      : await client.schedule
+          .getHandle(schedulePrefix + name)
+          .describe()
+          .catch((error: Error) =>
+            error instanceof ScheduleNotFoundError ? undefined : Promise.reject(error),
+          )
+  const [next] = found?.info.nextActionTimes ?? []
+  // The run needs time to send its notifications and end.
+  return next ? { requestUntilMs: next.getTime() - 45_000 } : {}
 }
 
 /**

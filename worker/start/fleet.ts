@@ -8,7 +8,7 @@ import { selectClusters } from '../../dsl/inventory/select-clusters.ts'
 import type { FleetLoaded } from '../../workflows/contract/run-api.ts'
 import { compiledOnce, type Loaded, type LoadOptions, loadRunbook } from './load.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
-import { anySystem, systemOf } from '../../dsl/systems.ts'
+import { anySystem, systemOf, routineRunbooks } from '../../dsl/systems.ts'
 
 /**
  * Validates a fleet request. Checks the runbook's inputs for every cluster up front, so that the fleet changes nothing
@@ -17,6 +17,7 @@ import { anySystem, systemOf } from '../../dsl/systems.ts'
 export async function loadFleet(
   input: Json,
   options: Omit<LoadOptions, 'runbook' | 'inputs'>,
+  isScheduled = false,
 ): Promise<Omit<FleetLoaded, 'loaded'> & { readonly loaded: Loaded }> {
   const request = requestIn(input)
   const { runbook, inputs = {}, atOnce = 1, soak = '0s' } = request
@@ -40,7 +41,11 @@ export async function loadFleet(
     clusters.map((name) => systemOf(options.inventory.clusters[name])),
   )
   const health = healthOf(parseDuration(soak) ?? 0, (other ? anySystem : system).actions.health)
-  return { runbook, clusters, inputs, atOnce, health, loaded }
+  const isHarmless =
+    request.soak === undefined && (routineRunbooks.includes(runbook) || first.program.effect === 'read')
+  const { keepGoing = isScheduled && isHarmless && request.canary === undefined } = request
+  const mode = keepGoing && { keepGoing, ...(isHarmless && { isRoutine: isHarmless }) }
+  return { runbook, clusters, inputs, atOnce, health, loaded, ...mode }
 }
 
 const requestSchema = z.strictObject({
@@ -48,6 +53,7 @@ const requestSchema = z.strictObject({
   clusters: z.union([z.string(), z.array(z.string())]),
   inputs: z.record(z.string(), z.json()).optional(),
   atOnce: z.int().min(1).max(100).optional(),
+  keepGoing: z.boolean().optional(),
   canary: z.string().optional(),
   soak: z
     .string()
@@ -65,7 +71,7 @@ function requestIn(input: Json): Request {
     ({ path, message }) => `${path.map(String).join('.') || 'the input'}: ${message}`,
   )
   throw new InputError(
-    `Invalid fleet input. Expected {"runbook", "clusters", "inputs", "atOnce", "canary", "soak"}. Nothing was changed.\n${wrong.join('\n')}`,
+    `Invalid fleet input. Expected {"runbook", "clusters", "inputs", "atOnce", "canary", "soak", "keepGoing"}. Nothing was changed.\n${wrong.join('\n')}`,
   )
 }
 

@@ -56,6 +56,7 @@ import { outageIn } from '../../dsl/util/outage.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { withResponseTimeout } from '../monitoring/answer-within.ts'
 import { auditWaitOfActivity, retriedDuringOutage } from './audit-wait.ts'
+import { type ScheduleCheck, whyNeverRuns } from '../start/check-schedule.ts'
 
 export interface ActivityOptions extends WorkerParts {
   /** Takes over the continuous backup of a cluster. */
@@ -90,6 +91,7 @@ function openActivities(options: ActivityOptions) {
       asInputFailure(() => beginIncident(request, options)),
     'quorate.cure': (runbook: string) => asInputFailure(() => readRemedyFacts(runbook, options)),
     'quorate.notify': (request: NotifyRequest) => withRedaction(() => notify(request, options)),
+    'quorate.schedule': (check: ScheduleCheck) => withRedaction(() => whyNeverRuns(check, options)),
     'quorate.opening': async (request: OpeningRequest) => findOpening(request),
     'quorate.holder': (request: HolderRequest) =>
       withRedaction(() => findLockHolder(client, request, heartbeats())),
@@ -127,7 +129,7 @@ function gatedActivities(options: ActivityOptions) {
     'quorate.probe': monitor,
     'quorate.watch': monitor,
     'quorate.preview': gated(
-      (request: PreviewRequest) => gate.preview(request),
+      (request: PreviewRequest) => gate.preview(request, catalogue.get(request.action)),
       (request) =>
         asInputFailure(() =>
           previewAction(actionNamed(catalogue, request.action), request, environment, cancellation()),

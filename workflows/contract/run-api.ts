@@ -27,6 +27,7 @@ import type {
 import type { Announcing } from './notices.ts'
 import type { Fingerprint, Reach, RunBasis } from './plan.ts'
 import type { DownMember, Services } from '../../dsl/inventory/down-members.ts'
+import type { Person } from '../../dsl/policy/person.ts'
 
 /** The contract between workflows, worker and clients: updates, queries, memos, results and activities. Types only. */
 
@@ -70,6 +71,8 @@ export interface DecisionCheck {
   readonly approval?: Pick<Approval, 'by' | 'required'> & Covered
   /** The policy of the run. */
   readonly policy: Policy
+  /** The people from whom an approver must differ. */
+  readonly others?: readonly Person[]
 }
 
 /** Result of the `quorate.decision` activity. The decision is accepted if `why` is missing. */
@@ -225,6 +228,8 @@ export interface FleetRequest {
   readonly canary?: string
   /** How long a cluster must stay healthy before the next one starts, such as `10m`. */
   readonly soak?: string
+  /** Continues after a cluster has failed. It is the default for scheduled backups, drills and reads. */
+  readonly keepGoing?: boolean
 }
 
 /** Input of the `quorate.fleet` activity, which validates a `FleetRequest` and throws `InputError` if it is invalid. */
@@ -240,6 +245,9 @@ export interface FleetLoaded {
   /** The inputs as given, without `cluster`. */
   readonly inputs: Readonly<Record<string, Json>>
   readonly atOnce: number
+  readonly keepGoing?: true
+  /** Set if the fleet keeps going and disrupts nothing. It then waits neither for health nor for a run that is held up. */
+  readonly isRoutine?: true
   /** The health check for each cluster after its run. */
   readonly health: { readonly action: string; readonly gate: GateCall }
   /** The program, loaded for the first cluster, with the fleet's title. */
@@ -336,6 +344,10 @@ export interface LoadedRun extends RunBasis {
   readonly target?: RunTarget
   /** The start was not signed, so the run waits until an authorized user confirms it. */
   readonly isRequest?: true
+  /** The user who created the run's schedule. They count as its requester in approvals. */
+  readonly creator?: string
+  /** A request from a schedule expires by this time, because Temporal would otherwise skip the next run. */
+  readonly requestUntilMs?: number
   /** True if the Temporal server has Quorate's search attributes. */
   readonly attributes: boolean
   /** An activity's worker is considered dead after this long without a heartbeat. */

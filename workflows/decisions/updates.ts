@@ -14,10 +14,12 @@ import { Sender } from './sender.ts'
 import { checkSignature, type SentDecision } from './signature.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { argumentOf, type Author, authorOf, rejection } from './update-argument.ts'
-import { whyNotAllowed } from './who-may.ts'
+import { whyNotAllowed, othersOf } from './who-may.ts'
 import { checkDecisionWithWorker } from './worker-check.ts'
 import { canonicalName, type Person } from '../../dsl/policy/person.ts'
 import { leadText } from '../../views/run/question.ts'
+import { isAnAlert } from '../../dsl/alerts/alert.ts'
+import { backupRequester } from '../../dsl/policy/signed.ts'
 
 /** The part of a run that its update handlers read and change. */
 export interface Decidable extends RunSituation {
@@ -177,7 +179,20 @@ function handle(
   const why = signature.ok ? (whyRefused(run, { name, argument, author }) ?? wrongValue) : signature.why
   if (why !== undefined || policy === undefined || !patched('workers-check-decisions')) return conclude(why)
   const step = question?.failure.step
-  const check = { run: identity, decision: name, update, argument: sent, policy, ...defined({ step }) }
+  const requester =
+    isAnAlert(run.requester) || run.requester === backupRequester
+      ? undefined
+      : { by: run.loaded?.creator ?? run.requester, signer: run.loaded?.signer }
+  const others =
+    name === 'approve' && question?.approval ? othersOf(question.approval, policy, requester) : undefined
+  const check = {
+    run: identity,
+    decision: name,
+    update,
+    argument: sent,
+    policy,
+    ...defined({ step, others }),
+  }
   // The run may continue while the worker checks the decision.
   const bound = { ...argument, ...defined({ ask: question?.ask }) }
   return checkDecisionWithWorker(check, question?.approval).then((refusal) =>

@@ -1,7 +1,7 @@
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
-import { isAmong, isSamePerson } from '../../dsl/policy/person.ts'
+import { isAmong, isSamePerson, type Person } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
 import { harmText } from '../../dsl/program/harm.ts'
@@ -111,6 +111,16 @@ const needsAnother = (approval: ApprovalTerms, policy: Policy | undefined): bool
   approval.notRequester === true ||
   (approval.overrides !== undefined && policy !== undefined) ||
   (policy?.requesterApproves === false && consentTo(approval) === 'approve')
+
+/** Returns the people from whom an approver must differ. `requester` is undefined if no person started the run. */
+export const othersOf = (
+  approval: ApprovalTerms,
+  policy: Policy | undefined,
+  requester: Person | undefined,
+): readonly Person[] =>
+  [...(requester && needsAnother(approval, policy) ? [requester] : []), ...(approval.given ?? [])].map(
+    ({ by, signer }) => ({ by, signer }),
+  )
 
 /** `lead (grace) or operator (ada, grace)` */
 export function rolesText(roles: readonly string[], policy: Policy | undefined): string {

@@ -38,7 +38,7 @@ const { 'quorate.fleet': load } = proxyActivities<FleetActivities>({
 /**
  * Runs one runbook on several clusters. Each cluster gets its own run, a child workflow that continues even if this
  * workflow ends. The first cluster runs alone. Later ones start once earlier runs have succeeded and their clusters are
- * healthy. After a failure, no more runs start and the fleet ends when the active ones finish. `input` is a
+ * healthy. After a failure, no more runs start by default, and the fleet ends when the active ones finish. `input` is a
  * `FleetRequest`.
  */
 export async function quorateFleet(input?: Json): Promise<RunResult> {
@@ -87,9 +87,10 @@ async function confirmed(session: RunSession, request: FleetLoaded): Promise<Fle
 
 async function runAll(session: RunSession, fleet: FleetLoaded, all: readonly Cluster[]): Promise<void> {
   const next = (): readonly string[] =>
-    session.paused || session.cancelRequested ? [] : nextClusters(all, fleet.atOnce)
+    session.paused || session.cancelRequested ? [] : nextClusters(all, fleet.atOnce, fleet.keepGoing)
   const isOver = (): boolean =>
-    !all.some(isRunning) && (session.cancelRequested || nextClusters(all, fleet.atOnce).length === 0)
+    !all.some(isRunning) &&
+    (session.cancelRequested || nextClusters(all, fleet.atOnce, fleet.keepGoing).length === 0)
   while (!isOver()) {
     const now = next()
     for (const one of all.filter(({ cluster }) => now.includes(cluster))) {
@@ -108,7 +109,7 @@ async function runAndCheck(session: RunSession, fleet: FleetLoaded, one: Cluster
     await runOn(session, fleet, one)
     one.state = 'checking'
     one.note = 'run finished; checking cluster health'
-    await checkHealth(session, fleet, one.cluster)
+    if (!fleet.isRoutine) await checkHealth(session, fleet, one.cluster)
     one.state = 'done'
     one.note = ''
   } catch (error) {
@@ -121,7 +122,14 @@ async function runAndCheck(session: RunSession, fleet: FleetLoaded, one: Cluster
 async function runOn({ identity, members }: RunSession, fleet: FleetLoaded, one: Cluster): Promise<void> {
   const { cluster, run: workflowId } = one
   const { loaded, inputs } = fleet
-  const memo: RunMemo = { by: loaded.by, wait: true, fleet: identity.id, hash: loaded.hash }
+  const { schedule } = memoOf().proof ?? {}
+  const memo: RunMemo = {
+    by: loaded.by,
+    wait: true,
+    fleet: identity.id,
+    hash: loaded.hash,
+    ...(schedule && { proof: { schedule } }),
+  }
   const child = await startChild(fleet.runbook, {
     workflowId,
     args: [{ ...inputs, cluster }],
@@ -131,7 +139,20 @@ async function runOn({ identity, members }: RunSession, fleet: FleetLoaded, one:
     parentClosePolicy: ParentClosePolicy.ABANDON,
     staticSummary: `${fleet.runbook} on ${cluster}`,
   })
-  await members.follow(workflowId, child.result())
+  await members.follow(
+    workflowId,
+    fleet.isRoutine ? Promise.race([child.result(), giveUpOn(one)]) : child.result(),
+  )
+}
+
+const longestHoldUpMs = 2 * 60_000
+
+/** Throws once a run has been held up for too long. The fleet must end, or its schedule would skip all clusters. */
+async function giveUpOn(one: Cluster): Promise<never> {
+  const isHeld = () => isRunning(one) && one.blockedSinceMs !== undefined
+  do await condition(isHeld)
+  while (await condition(() => !isHeld(), longestHoldUpMs))
+  throw new Error(`its run continues alone, ${one.note}`)
 }
 
 /** Waits until the cluster is healthy and stays healthy. Throws if it does not. */

@@ -50,6 +50,7 @@ export function approveByConsent(waiting: Waiting, run: Decidable): void {
     kind: 'approve',
     by: author.by,
     reason: comment,
+    ...(author.signer !== undefined && { signer: author.signer }),
     ...(author.emergency && { emergency: true }),
   })
   run.note({

@@ -9,9 +9,10 @@ import type { ElsewhereRequest } from '../contract/ports.ts'
  */
 export async function quorateActivity(request: ElsewhereRequest): Promise<Json> {
   const { activity, queue, input, timeoutMs } = request
-  const isNotice = activity === 'quorate.notify' && queue === workflowInfo().taskQueue
+  const isHarmless =
+    ['quorate.notify', 'quorate.schedule'].includes(activity) && queue === workflowInfo().taskQueue
   // A worker that admits runs verifies that one of its own actions started this workflow.
-  if (!isNotice && patched('workers-admit-activities'))
+  if (!isHarmless && patched('workers-admit-activities'))
     await scheduleActivity('quorate.ticket', [request], {
       startToCloseTimeout: '30s',
       retry: { initialInterval: '500ms', maximumInterval: '10s', maximumAttempts: 40 },

@@ -11,14 +11,16 @@ import { standaloneQuestion } from './questions.ts'
 import { memoOf } from './run-memo.ts'
 import type { RunSession } from './run-session.ts'
 
-const expiresAfterMs = 24 * 60 * 60_000
+const longestMs = 24 * 60 * 60_000
 
 /**
  * Waits until an authorized user confirms an unsigned start request, and returns the run with that user as its
  * requester. The request is the run's first question. Fails the run if the request is not confirmed.
  */
 export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Promise<LoadedRun> {
-  const approval = questionOf(loaded)
+  const leftMs = 1000 * Math.floor(((loaded.requestUntilMs ?? Infinity) - Date.now()) / 1000)
+  const expiresAfterMs = Math.max(1000, Math.min(longestMs, leftMs))
+  const approval = questionOf(loaded, expiresAfterMs)
   const at = { ask: 1, step: 'request', summary: `start ${loaded.program.name}` }
   const waiting = standaloneQuestion(at, approval, 'the run has not started; reject it instead')
   session.show({ phase: 'waiting', steps: [], waiting })
@@ -41,7 +43,7 @@ export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Pr
   throw failure('InputError', `The request was not confirmed: ${cause.message}. Nothing was changed.`)
 }
 
-function questionOf({ program, inputs, by, target }: LoadedRun): Approval {
+function questionOf({ program, inputs, by, target }: LoadedRun, expiresAfterMs: number): Approval {
   const { override = [] } = memoOf()
   const lines = [
     `The request to run ${program.name} comes from ${identityText({ by })} and has no valid signature.`,

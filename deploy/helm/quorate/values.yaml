@@ -38,3 +38,26 @@ console:
   secretSettings: quorate-console-settings
   resources:
     requests: { cpu: 100m, memory: 256Mi }
+
+# The workers' service account. By default they use the namespace's. Annotations can give it a cloud role for backups.
+serviceAccount: { create: false, name: '', annotations: {} }
+
+# Scheduling options for all pods.
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ''
+
+# The number of workers that a drain can take away at once.
+maxUnavailable: 1
+
+# `quorate install --helm DIR` generates `shared` and `services`. They replace configMap, keys, secretSettings,
+# settings and console.
+installation:
+  shared: {}
+  services: {}
+  images:
+    temporal: docker.io/temporalio/server:1.32.4
+    ui: docker.io/temporalio/ui:2.54.1
+    proxy: docker.io/library/caddy:2
+  proxyServiceType: LoadBalancer

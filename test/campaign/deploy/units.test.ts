@@ -27,7 +27,7 @@ describeOnHosts('the systemd units', () => {
     await runCommand('tar', ['-cf', join(directory, 'sent.tar'), '-C', from, ...names], {
       timeoutMs: 120_000,
     })
-    await shell(`tar -x --no-same-owner -C ${to}`, readFileSync(join(directory, 'sent.tar')))
+    await shell(`tar -xP --no-same-owner -C ${to}`, readFileSync(join(directory, 'sent.tar')))
   }
 
   beforeAll(async () => {
@@ -66,6 +66,11 @@ describeOnHosts('the systemd units', () => {
     await until('the worker', () => succeeds('curl -f 127.0.0.1:9464/readyz'))
     expect(await shell('ps -o user= -p "$(systemctl show -P MainPID quorate-worker)"')).toBe('quorate')
     expect(await shell('quorate run etcd-backup --cluster demo --json | tail -1')).toContain('"phase":"done"')
+    await shell(
+      'cd /; runuser -u quorate -- env QUORATE_SETTINGS=/etc/quorate/quorate.env quorate audit verify',
+    )
+    for (const unit of ['worker', 'console', 'audit', 'alerts', 'chat@matrix'])
+      await shell(`systemd-analyze security --threshold=40 quorate-${unit}`)
     expect(await shell('systemctl stop quorate-worker; systemctl show -P Result quorate-worker')).toBe(
       'success',
     )

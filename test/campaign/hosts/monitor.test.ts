@@ -8,8 +8,10 @@ import { allocatePorts } from '../../../lab/ports.ts'
 import { loadInventory } from '../../../worker/inventory/inventory.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { logLines, pageOf } from '../../support/watched-worker.ts'
-import { until } from '../../support/until.ts'
+import { until, eventually } from '../../support/until.ts'
 import { type ServerProcess, workerProcess } from '../../support/world.ts'
+import { createSchedule, deleteSchedule } from '../../../client/schedule.ts'
+import { setBackup } from '../../support/object-store.ts'
 
 const root = resolve(__dirname, '../../..')
 const rules = join(root, 'deploy/prometheus')
@@ -135,6 +137,29 @@ const promtool = (argv: readonly string[], input = '') => {
       expect(promtool(['check', 'metrics'], text).said.trim()).toMatch(
         /^quorate_cluster_certificate_days_left .*"days"$/,
       )
+    })
+
+    test('every query of the dashboard has data', async () => {
+      const before = readFileSync(world.lab.inventory)
+      setBackup(world.lab.inventory, { host: 'h5', directory: '/var/backups/etcd', continuous: true })
+      await createSchedule(world.connection, {
+        name: 'rare',
+        runbook: 'etcd-inspect',
+        inputs: { cluster: world.lab.cluster },
+        by: 'ada',
+        cron: ['0 0 29 2 *'],
+      })
+      const { panels } = JSON.parse(readFileSync(join(root, 'deploy/grafana/quorate.json'), 'utf8'))
+      for (const { title, targets } of panels)
+        await eventually(async () => {
+          const query = encodeURIComponent(targets[0].expr.replaceAll('$cluster', '.*'))
+          const answer = await (
+            await fetch(`http://127.0.0.1:${ports[2]}/api/v1/query?query=${query}`)
+          ).text()
+          expect(`${title}: ${answer}`).toMatch(/"value":\[[\d.]+,"\d/)
+        }, 180_000)
+      writeFileSync(world.lab.inventory, before)
+      await deleteSchedule(world.connection, 'rare')
     })
 
     test('a worker that starts again knows what the other one knows', async () => {

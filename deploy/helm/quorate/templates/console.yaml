@@ -17,6 +17,7 @@ spec:
       labels: *labels
     spec:
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      {{- include "quorate.scheduling" . | nindent 6 }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:

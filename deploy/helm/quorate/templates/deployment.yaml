@@ -2,6 +2,7 @@
 {{- fail "A Kubernetes cluster whose etcd has lost quorum cannot start pods, so a worker running on it cannot recover it. Install the chart on a different cluster and set guardsOtherClusters=true." }}
 {{- end }}
 {{- $image := required "Set image to the image that you built from the Containerfile." .Values.image }}
+{{- if not (.Values.installation).services }}
 {{- $_ := required "Set settings.TEMPORAL_ADDRESS." .Values.settings.TEMPORAL_ADDRESS }}
 {{- $defaults := dict "QUORATE_LOG" "json" "QUORATE_AUDIT_KEY" "/etc/quorate-keys/seal.pem" }}
 {{- $confined := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
@@ -27,6 +28,8 @@ spec:
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: { matchLabels: *labels }
+      serviceAccountName: {{ include "quorate.account" . | quote }}
+      {{- include "quorate.scheduling" . | nindent 6 }}
       automountServiceAccountToken: false
       # Otherwise Kubernetes would set variables such as QUORATE_PORT if a Service named "quorate" exists.
       enableServiceLinks: false
@@ -79,3 +82,4 @@ spec:
         - { name: keys, emptyDir: { medium: Memory } }
         - { name: home, emptyDir: {} }
         - { name: tmp, emptyDir: {} }
+{{- end }}
