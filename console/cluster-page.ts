@@ -27,6 +27,7 @@ import {
   runsConsidered,
   type StoredState,
   greenMs,
+  mayChange,
 } from './observation.ts'
 import { rangePicture } from './range-picture.ts'
 import { readinessHtml } from './readiness.ts'
@@ -132,14 +133,17 @@ function statusLine(cluster: Cluster, state: StoredState, open: readonly RunSumm
   )
   const label = [badge(clusterStatuses[status]), cause && html` <a href="${runPath(cause.run)}">See why</a>.`]
   if (state.check === undefined) return label
-  const { run, atMs, tolerance = -1 } = state.check
+  const { run, atMs, diagnosis, tolerance = -1 } = state.check
   const standing =
     atMs < state.changedMs
       ? 'A run has finished since then.'
       : tolerance < 0
         ? 'Too few members are known to be healthy.'
         : `${tolerance === 0 ? 'No member' : counted(tolerance, 'member')} can fail without ${cluster.kind === undefined ? 'losing quorum' : 'an outage'}.`
-  return html`${label} <a href="${runPath(run)}">Checked ${ageHtml(atMs)}</a>. ${standing}`
+  const changing =
+    !diagnosis.healthy && open.find((one) => mayChange(cluster, one.runbook) && one.startedMs < atMs)
+  return html`${label} <a href="${runPath(run)}">Checked ${ageHtml(atMs)}</a>. ${standing}
+    ${changing && `${changing.runbook} was running, and may have stopped members on purpose.`}`
 }
 
 const caveatsOf = ({ warnings, unknown }: ClusterCheck): Content => [

@@ -131,3 +131,17 @@ test('a check that no worker answers is shown, and is not started again', async 
   expect(page).toContain('/live/etcd-inspect-demo-abc')
   expect(page).not.toMatch(/data-stale|good/)
 })
+
+test.each([
+  [60, true],
+  [2, false],
+])('a run that started %d s ago is named as a possible cause of an outage: %s', async (seconds, isNamed) => {
+  await log.add(check(5, false))
+  const answers = [
+    [{ id: 'r', runbook: 'etcd-readdress', cluster: 'demo', open: true, startedMs: ago(seconds) }],
+    [],
+  ]
+  const visit = { ...visitOf(['demo']), connection: { ask: async () => answers.shift() } } as unknown as Visit
+  const page = markupText(html`${(await clusterPage(visit, 'demo')).content}`)
+  expect([page.includes('Quorum lost'), page.includes('etcd-readdress was running')]).toEqual([true, isNamed])
+})

@@ -10,6 +10,7 @@ import { fieldOf } from './fields.ts'
 import { hidden, linesHtml } from './markup.ts'
 import type { Visit } from './visit.ts'
 import { headlineLines } from '../views/run/headline.ts'
+import { argvText } from '../dsl/util/argv-text.ts'
 
 /** Returns the answers that this user can currently give to a run's question. */
 export function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot): readonly ChoiceView[] {
@@ -78,6 +79,14 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
     waiting.signedOnly && !visit.isSigned
       ? 'This run only accepts signed decisions. Start the console with QUORATE_KEY.'
       : 'The policy does not allow you to answer this question.'
+  const needsAnother = run.by === visit.by && !has('approve') && all.some(({ kind }) => kind === 'approve')
+  const emergency = html`<p class="note">
+    If nobody else can be reached, a user with the role ${visit.emergencyRoles.join(' or ')} can approve
+    alone:
+    <code
+      >${argvText(['quorate', 'approve', id, '--ask', String(ask), '--emergency', '--comment', 'REASON'])}</code
+    >
+  </p>`
   return html`<section class="card ask" aria-label="Question from ${id}">
     ${heading !== '' && linesHtml(headlineLines(run))}
     <h2>
@@ -87,6 +96,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
     <p>${how}</p>
     ${approval === undefined && linesHtml(effects)}
     ${choices.length > 0 ? form : html`<p class="warn">${whyNone}</p>`}
+    ${needsAnother && visit.emergencyRoles.length > 0 && emergency}
     <details id="details-${key}">
       <summary>Details</summary>
       ${linesHtml([...evidence, ...(approval ? effects : []), ...terms])}

@@ -25,7 +25,7 @@ const answers = {
   damaged: [
     'In doubt',
     'bad',
-    'A run has found a broken backup. Check them all with `quorate backups --verify`.',
+    'A run has found a broken backup. Check them all with `quorate backups --verify`, and take a new one.',
   ],
   unconfirmed: ['In doubt', 'warn', 'Backups exist, but they are not confirmed as this cluster’s.'],
   no: ['Not from a backup', 'bad', 'No usable backup was found, so a recovery needs the data of a member.'],

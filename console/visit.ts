@@ -56,6 +56,7 @@ export async function beginVisit(parts: ConsoleParts, person: Session, fields: Q
     /** The user's roles. Set only if the console includes roles in the signatures that it creates for the user. */
     roles,
     isSigned: key !== undefined,
+    emergencyRoles: policy?.emergency ?? [],
     inventory,
     /** The fields of a POST, otherwise the query parameters. */
     fields,

@@ -40,6 +40,11 @@ test.each<Record<string, string>>([
   )
 })
 
+test('several mistakes are reported together', () => {
+  const flags = flagsOf({ ...valid, url: 'q.example', issuer: 'id', emergency: 'bob' })
+  expect(() => answersOf(flags, root, undefined)).toThrow(/--url.*--issuer.*--emergency/s)
+})
+
 test('install/1 can be extended, but not changed', () => {
   const team = {
     operators: ['ada', 'grace'],

@@ -50,6 +50,7 @@ export function answersOf(flags: Flags, root: string, earlier: InstallAnswers | 
     throw new UsageError(
       `A new installation requires --${missing.join(', --')}. See \`quorate docs install\`.`,
     )
+  const problems: string[] = []
   const fixed = (
     flag: string,
     known: string | undefined,
@@ -57,10 +58,9 @@ export function answersOf(flags: Flags, root: string, earlier: InstallAnswers | 
     expected: string,
   ): string | undefined => {
     const given = flags.text(flag) ?? known
-    if (given !== undefined && !form.test(given))
-      throw new UsageError(`Invalid --${flag}: expected ${expected}.`)
-    if (earlier && given !== known)
-      throw new UsageError(
+    if (given !== undefined && !form.test(given)) problems.push(`Invalid --${flag}: expected ${expected}.`)
+    else if (earlier && given !== known)
+      problems.push(
         `This installation has --${flag} ${known ?? 'unset'}, and its files are never overwritten. To change that, replace the value in every file below ${root} that has it, and repeat the command.`,
       )
     return given
@@ -69,9 +69,8 @@ export function answersOf(flags: Flags, root: string, earlier: InstallAnswers | 
     ...new Set([...(earlier?.extras ?? []), ...flags.texts('with').flatMap((text) => text.split(','))]),
   ]
   const unknown = extras.find((name) => !extraServices.includes(name))
-  if (unknown !== undefined) throw unknownName('service', unknown, extraServices)
-  if (extras.includes('matrix') && extras.includes('slack'))
-    throw new UsageError('Choose either matrix or slack.')
+  if (unknown !== undefined) problems.push(unknownName('service', unknown, extraServices).message)
+  if (extras.includes('matrix') && extras.includes('slack')) problems.push('Choose either matrix or slack.')
   const added = teamIn(flags)
   const all = (key: keyof typeof added) => [...new Set([...(earlier?.team[key] ?? []), ...added[key]])]
   const postgres = fixed(
@@ -80,8 +79,8 @@ export function answersOf(flags: Flags, root: string, earlier: InstallAnswers | 
     /^postgres(ql)?:\/\/[\w.-]+@[\w.-]+(:\d{1,5})?\/\w+(\?sslmode=(disable|verify-full))?$/,
     'postgres://USER@HOST/DATABASE, optionally with ?sslmode=disable. Put the password in PGPASSWORD',
   )
-  if (flags.on('helm') && postgres === undefined) throw new UsageError('--helm requires --postgres.')
-  return {
+  if (flags.on('helm') && postgres === undefined) problems.push('--helm requires --postgres.')
+  const answers: InstallAnswers = {
     format: 'install/1',
     target: flags.on('helm') ? 'helm' : 'systemd',
     url:
@@ -96,14 +95,22 @@ export function answersOf(flags: Flags, root: string, earlier: InstallAnswers | 
       fixed('client-id', earlier?.clientId, /^[\w.:@/-]{1,300}$/, 'the ID that your provider shows') ?? '',
     postgres,
     extras,
-    team: requireTeam({
+    team: {
       operators: all('operators'),
       backups: [],
       emergency: all('emergency'),
       operatorGroups: all('operatorGroups'),
       auditorGroups: all('auditorGroups'),
-    }),
+    },
   }
+  try {
+    requireTeam(answers.team)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    problems.push(error.message)
+  }
+  if (problems.length > 0) throw new UsageError(problems.join('\n'))
+  return answers
 }
 
 /** Reads the files that the flags name. Throws `UsageError`. */

@@ -117,6 +117,7 @@ outputs:
         console: { key: openSigningKey(keyFile, 'console').publicKey, roles: ['operator', 'auditor'] },
       },
       decisions: { approve: 'operator' },
+      emergency: 'lead',
       allow: [
         { name: 'operators', roles: ['operator', 'lead'], may: ['look', 'plan', 'run', 'decide'] },
         { name: 'auditors', roles: 'auditor', may: 'look' },
@@ -238,6 +239,7 @@ outputs:
     await button(ada, 'Start').click()
     await ada.getByText('ada cannot approve').waitFor()
     expect(await button(ada, 'Approve').count()).toBe(0)
+    expect(await textOf(ada)).toMatch(/quorate approve \S+ --ask 1 --emergency/)
 
     const path = new URL(ada.url()).pathname
     const [grace, bob] = [await logIn('grace', path, phone), await logIn('bob', path)]
