@@ -89,7 +89,8 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   Repeat: ['schedule', 'schedules', 'unschedule'],
   'Look back': ['audit', 'backups'],
   Write: ['new', 'lint', 'test', 'actions', 'schema'],
-  'Set up': ['inventory', 'install', 'worker', 'doctor', 'policy', 'key', 'chatops', 'alerts'],
+  'Set up': ['inventory', 'install', 'worker', 'doctor', 'policy', 'key'],
+  Connect: ['chatops', 'alerts'],
   Help: ['docs', 'help', 'version', 'completion'],
 }
 

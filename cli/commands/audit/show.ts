@@ -1,4 +1,3 @@
-import { describe } from '../../../audit/report/event-line.ts'
 import { commandText } from '../../../audit/report/lines.ts'
 import { visible } from '../../../audit/report/visible.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
@@ -9,7 +8,6 @@ import { plainLine, styled } from '../../view/terminal.ts'
 import { outcomeLabel } from '../../../audit/report/words.ts'
 import { elapsed } from '../../../dsl/util/duration.ts'
 import { identityText } from '../../../dsl/policy/person.ts'
-import { recoveryHeadline } from '../../../views/recovery.ts'
 
 export const show: Command = {
   name: 'audit show',
@@ -40,6 +38,7 @@ async function printSummary(store: Archive, run: string, { terminal, flags }: In
   if (flags.on('host')) return
   const { readReport } = await import('../../../audit/report/build.ts')
   const { incompleteText } = await import('../../../audit/verify/missing-steps.ts')
+  const { recoveryHeadline } = await import('../../../views/recovery.ts')
   const { answer, recovery, incomplete } =
     (await readReport(store, run, { limits: { steps: 0, calls: 0 } })) ?? {}
   if (answer === undefined) return
@@ -68,9 +67,10 @@ async function printEvents(
   events: ReturnType<typeof eventsOf>,
   { flags, terminal }: Invocation,
 ): Promise<void> {
+  const { describe } = await import('../../../audit/report/event-line.ts')
   const begun: AuditEvent[] = []
   const print = (event: AuditEvent): void => {
-    terminal.out(lineOf(event, terminal.colour))
+    terminal.out(lineOf(event, plainLine(describe(event)), terminal.colour))
     if (flags.on('full')) for (const line of commandLines(event)) terminal.out(`    ${line}`)
   }
   for await (const { event } of events) {
@@ -105,9 +105,8 @@ function isEndOf(begun: AuditEvent, event: AuditEvent): boolean {
 
 const stem = (id: string): string => id.slice(0, id.lastIndexOf('/'))
 
-function lineOf(event: AuditEvent, colour: boolean): string {
+function lineOf(event: AuditEvent, text: string, colour: boolean): string {
   const time = styled(event.at.slice(0, 23).replace('T', ' '), 'dim', colour)
-  const text = plainLine(describe(event))
   const bad = /\.(failed|unknown|refused|overridden|bypassed|incomplete|unanswered)$/.test(event.name)
   return `${time}  ${bad ? styled(text, event.name.endsWith('failed') ? 'red' : 'yellow', colour) : text}`
 }
