@@ -58,8 +58,13 @@ const minutes = (sinceMs) => `${((Date.now() - sinceMs) / 60_000).toFixed(1)} mi
 
 async function check() {
   say('npm run check')
-  const code = await run('npm', ['run', '--silent', 'check'])
-  return [{ passed: code === 0 ? 1 : 0, failed: code === 0 ? 0 : 1, skipped: 0 }]
+  // The source is already built, so the two halves do not depend on each other.
+  const halves = ['check:types', 'check:files'].map((name) => run('npm', ['run', '--silent', name]))
+  return (await Promise.all(halves)).map((code) => ({
+    passed: code === 0 ? 1 : 0,
+    failed: code === 0 ? 0 : 1,
+    skipped: 0,
+  }))
 }
 
 try {

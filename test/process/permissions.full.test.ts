@@ -430,6 +430,8 @@ test('the engine asks once for a disruption that the runbook does not ask for, a
     policyFile,
     starter
       .replace('emergency: emergency', '')
+      // A group may have any number of members.
+      .replace('  operator: ["quorate-operators"]\n', '')
       .replace('harm: disruption', 'harm: disruption\n    people: 2'),
   )
   expect(await failureMessage(await start('ada', 'etcd-rolling-restart', inputs))).toContain(

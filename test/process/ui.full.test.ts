@@ -9,6 +9,7 @@ import { runWithId, startRun, startWorld, whoIsWhere, type World } from '../supp
 import { failureOf, waitingOf } from '../hosts/decisions.ts'
 import { browserPath, launchBrowser, openPage, shot } from '../support/browser.ts'
 import { untilLeaderless } from '../support/recovery.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 /**
  * The user has only a browser and starts at the workflow list. The test queries the server only to know when to check
@@ -114,25 +115,28 @@ withBrowser('the Temporal UI as the only client', () => {
     await modal.getByRole('button', { name: 'Submit' }).click()
   }
 
-  test('a member is moved: from the catalogue to the plan, and from the plan to the run', async () => {
-    await openDetails('quorate-START-HERE', /etcd-1 on h1/)
-    await shot(page, 'ui-catalogue.png')
-    const plan = await start('Plan etcd-migrate-node', (input) =>
-      JSON.stringify({ runbook: 'etcd-migrate-node', inputs: { ...JSON.parse(input), '@run': undefined } }),
-    )
-    await runWithId(world.connection, plan).handle.result()
-    await openDetails(plan, /Ready to run\./)
-    await shot(page, 'ui-plan.png')
-    expect(await details().locator('body').innerText()).toMatch(/^(?!.*\\).*"http:\/\/127\.0\.0\.1/s)
-    const run = runWithId(world.connection, await start('Start this plan', signed))
-    await run.result()
-    expect(whoIsWhere(world).hosts['etcd-1']).toBe('h4')
-    expect(await run.status()).toMatchObject({ by: 'ada', plan: expect.stringMatching(/^[0-9a-f]{64}$/) })
-    await openDetails(run.id, /Started by ada \(unverified\): from the browser/)
-    expect(await details().getByRole('link', { name: 'Report' }).getAttribute('href')).toContain(
-      ':8234/runs/',
-    )
-  })
+  campaignTest(
+    'a member is moved: from the catalogue to the plan, and from the plan to the run',
+    async () => {
+      await openDetails('quorate-START-HERE', /etcd-1 on h1/)
+      await shot(page, 'ui-catalogue.png')
+      const plan = await start('Plan etcd-migrate-node', (input) =>
+        JSON.stringify({ runbook: 'etcd-migrate-node', inputs: { ...JSON.parse(input), '@run': undefined } }),
+      )
+      await runWithId(world.connection, plan).handle.result()
+      await openDetails(plan, /Ready to run\./)
+      await shot(page, 'ui-plan.png')
+      expect(await details().locator('body').innerText()).toMatch(/^(?!.*\\).*"http:\/\/127\.0\.0\.1/s)
+      const run = runWithId(world.connection, await start('Start this plan', signed))
+      await run.result()
+      expect(whoIsWhere(world).hosts['etcd-1']).toBe('h4')
+      expect(await run.status()).toMatchObject({ by: 'ada', plan: expect.stringMatching(/^[0-9a-f]{64}$/) })
+      await openDetails(run.id, /Started by ada \(unverified\): from the browser/)
+      expect(await details().getByRole('link', { name: 'Report' }).getAttribute('href')).toContain(
+        ':8234/runs/',
+      )
+    },
+  )
 
   test('a cluster is recovered, and its requester has a name and cannot approve', async () => {
     for (const host of ['h2', 'h3']) {

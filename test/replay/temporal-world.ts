@@ -21,6 +21,7 @@ import type { EvidenceRequest, HolderRequest, LoadedRun, LoadRequest, RunMemo, R
 import type { ClusterSnapshot, Durations, Preview } from '../../workflows/contract/plan.ts'
 import type { ActionRequest, MonitorRequest } from '../../workflows/contract/ports.ts'
 import { eventually, patienceMs } from '../support/until.ts'
+import { workflowTime } from '../../worker/settings/workflow-time.ts'
 
 /** A Temporal server and a worker with the workflows of Quorate and simulated actions, for one test file. */
 export interface TemporalWorld {
@@ -172,6 +173,7 @@ export async function startTemporalWorld(
       connection: env.nativeConnection,
       taskQueue,
       workflowBundle: bundle,
+      ...workflowTime,
       activities: {
         ...Object.fromEntries(actions.map((name) => [name, perform])),
         'quorate.load': load,

@@ -148,8 +148,7 @@ describe('a fleet', () => {
     })
     const fleet = await startFleet(['a', 'b', 'c'])
     const child = world.env.client.workflow.getHandle(`${fleet.workflowId}-b`)
-    const note = 'waiting for a decision'
-    await untilStatus(fleet, 'b to wait', ({ view }) => view.steps[1]?.note?.endsWith(note) === true)
+    await untilStatus(fleet, 'b to wait', ({ view }) => view.steps[1]?.blockedSinceMs !== undefined)
     expect(await standing(fleet)).toEqual({ a: 'done', b: 'running', c: 'pending' })
     await untilWaiting(child)
     broken = false

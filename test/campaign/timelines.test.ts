@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
 import type { BackupView } from '../../activities/etcd/backup/view.ts'
 import { approve } from '../hosts/decisions.ts'
-import { sampled, seed } from '../support/breadth.ts'
+import { seed } from '../support/breadth.ts'
 import { restored, startFollower, untilStored } from '../support/changes.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import { allKeysOf, otherClient } from '../support/keys.ts'
@@ -29,7 +29,7 @@ interface Change {
   readonly keys: Record<string, string>
 }
 
-test.each(sampled([0, 1, 2]))(
+test.each([0, 1, 2])(
   'a time gives the state of that time, or is refused with times that do (%i)',
   async (round) => {
     const picks = fc.sample(fc.noBias(fc.nat(2 ** 20)), { seed: seed + round, numRuns: 1000 })
@@ -137,7 +137,7 @@ test.each(sampled([0, 1, 2]))(
       }
       for (const { time, keys } of marks) expect((await restored(at, { time })).keys).toEqual(keys)
       const [firstMs = 0, lastMs = 0] = [marks[0], marks.at(-1)].map((one) => Date.parse(one?.time ?? ''))
-      const random = sampled(order, 2).map(() => new Date(firstMs + pick(lastMs - firstMs)).toISOString())
+      const random = (order, 2).map(() => new Date(firstMs + pick(lastMs - firstMs)).toISOString())
       for (const time of [...lost, ...random]) {
         const nearest = await check(time)
         expect(nearest?.length ?? 0).toBeGreaterThanOrEqual(lost.includes(time) ? 2 : 0)

@@ -6,7 +6,6 @@ import { openStore } from '../../audit/record/open.ts'
 import { serveSite } from '../../audit/site/serve.ts'
 import { type PostgresServer, startPostgres } from '../../lab/postgres.ts'
 import { approve, waitingOf } from '../hosts/decisions.ts'
-import { campaignTest, sampled } from '../support/breadth.ts'
 import { quorate } from '../support/command.ts'
 import { untilSound } from '../support/membership.ts'
 import { lastRelease } from '../support/open-runs.ts'
@@ -27,7 +26,7 @@ steps:
   - { id: third, uses: etcd.inspect, with: { cluster: demo } }
 `
 
-describe.each(sampled(['SQLite', 'Postgres', 'SQLite, refilled by the last release']))('%s', (variant) => {
+describe.each(['SQLite', 'Postgres', 'SQLite, refilled by the last release'])('%s', (variant) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-restored-'))
   const isReleased = variant.includes('release')
   let world: World
@@ -122,7 +121,7 @@ describe.each(sampled(['SQLite', 'Postgres', 'SQLite, refilled by the last relea
     expect(JSON.stringify(findings)).not.toContain('inventory diff')
   })
 
-  campaignTest('without quorum, the hosts contradict that move', async () => {
+  test('without quorum, the hosts contradict that move', async () => {
     for (const host of ['h2', 'h3']) await world.lab.kill(host)
     try {
       expect(await command('inventory diff')).toEqual({
