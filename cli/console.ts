@@ -13,6 +13,7 @@ import { cachedRunbooks, programsOf } from './files/runbook-files.ts'
 import { positiveDurationOf } from './flag-values.ts'
 import { keysOf, currentUser } from './identity.ts'
 import { makeDirectory, replaceFile } from '../disk/durable.ts'
+import { loadActionSpecs } from './action-specs.ts'
 
 /** Builds the console's file readers and login from the environment. */
 
@@ -20,6 +21,7 @@ export function consoleFiles(environment: NodeJS.ProcessEnv): ConsoleParts['file
   const runbooks = cachedRunbooks(environment)
   return {
     programs: async () => programsOf(await runbooks()),
+    actions: () => loadActionSpecs(environment),
     inventory: async () =>
       (await seeInventory(inventoryFile(undefined, environment), { environment })).inventory,
     policy: () => loadPolicy(setting(environment, 'QUORATE_POLICY')),

@@ -33,6 +33,7 @@ import { rangePicture } from './range-picture.ts'
 import { readinessHtml } from './readiness.ts'
 import type { Visit } from './visit.ts'
 import { listOpenRuns, runLinks } from './waiting-page.ts'
+import { accessOf } from '../dsl/inventory/sections.ts'
 
 const recheckMs = 60_000
 
@@ -104,7 +105,8 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
       'restorable',
       restorable && section('restorable', 'Restorable times', restorableHtml(visit, cluster, restorable)),
     ),
-    section('spares', 'Spares', live('spares', spareTable(check, cluster.spares))),
+    !accessOf(cluster).lacks?.process &&
+      section('spares', 'Spares', live('spares', spareTable(check, cluster.spares))),
     section('schedules', 'Schedules', live('schedules', schedules)),
     section('recent', 'Recent runs', live('recent', await recentTable(visit, recent, open))),
     isChecking && reloading,
@@ -137,11 +139,15 @@ function statusLine(cluster: Cluster, state: StoredState, open: readonly RunSumm
   const standing =
     atMs < state.changedMs
       ? 'A run has finished since then.'
-      : tolerance < 0
-        ? 'Too few members are known to be healthy.'
-        : `${tolerance === 0 ? 'No member' : counted(tolerance, 'member')} can fail without ${cluster.kind === undefined ? 'losing quorum' : 'an outage'}.`
+      : accessOf(cluster).lacks?.members
+        ? 'Only one member can be checked.'
+        : tolerance < 0
+          ? 'Too few members are known to be healthy.'
+          : `${tolerance === 0 ? 'No member' : counted(tolerance, 'member')} can fail without ${cluster.kind === undefined ? 'losing quorum' : 'an outage'}.`
   const changing =
-    !diagnosis.healthy && open.find((one) => mayChange(cluster, one.runbook) && one.startedMs < atMs)
+    !diagnosis.healthy &&
+    !accessOf(cluster).lacks?.process &&
+    open.find((one) => mayChange(cluster, one.runbook) && one.startedMs < atMs)
   return html`${label} <a href="${runPath(run)}">Checked ${ageHtml(atMs)}</a>. ${standing}
     ${changing && `${changing.runbook} was running, and may have stopped members on purpose.`}`
 }

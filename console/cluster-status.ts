@@ -4,6 +4,7 @@ import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { mayChange, type StoredState, greenMs } from './observation.ts'
 import { readinessOf } from './readiness.ts'
+import { accessOf } from '../dsl/inventory/sections.ts'
 
 /** The statuses of a cluster, worst first. */
 export const clusterStatuses = {
@@ -20,6 +21,7 @@ export const clusterStatuses = {
   upkeep: { sign: '!', word: 'Needs upkeep', tone: 'warn' },
   unchecked: { sign: '?', word: 'Not checked', tone: 'warn' },
   outdated: { sign: '?', word: 'Out of date', tone: 'warn' },
+  partial: { sign: '?', word: 'Has quorum, members unchecked', tone: '' },
   wasHealthy: { sign: '✓', word: 'Was healthy', tone: '' },
   healthy: { sign: '✓', word: 'Healthy', tone: 'good' },
 } as const satisfies Readonly<Record<string, Label>>
@@ -36,7 +38,10 @@ export function statusOf(
   const { backup, drill } = state
   const check = currentCheck(state)
   if (check?.isQuorumLost) return 'quorumLost'
-  if (check && !check.diagnosis.healthy)
+  const isPartial =
+    !!accessOf(cluster).lacks?.members &&
+    check?.diagnosis.findings.every(({ severity }) => severity === 'upkeep')
+  if (check && !check.diagnosis.healthy && !isPartial)
     return check.members.every(({ serves }) => serves === 'unknown') ? 'silent' : 'unhealthy'
   if (open.some(({ runbook }) => runbook === incidentWorkflow)) return 'alert'
   if (open.some(({ phase }) => phase === 'waiting')) return 'waiting'
@@ -48,7 +53,7 @@ export function statusOf(
   if (check === undefined) return state.check ? 'outdated' : 'unchecked'
   if (check.diagnosis.findings.length > 0) return 'upkeep'
   const ageMs = nowMs - check.atMs
-  return ageMs > outdatedMs ? 'outdated' : ageMs > greenMs ? 'wasHealthy' : 'healthy'
+  return ageMs > outdatedMs ? 'outdated' : isPartial ? 'partial' : ageMs > greenMs ? 'wasHealthy' : 'healthy'
 }
 
 /** Returns the last check, unless a later run has outdated it. A run that failed does not outdate bad news. */

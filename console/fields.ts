@@ -8,6 +8,7 @@ import { own } from '../dsl/util/json.ts'
 import { labelOf } from '../views/run/outputs.ts'
 import { flag } from './markup.ts'
 import { inlineHtml } from '../audit/report/prose.ts'
+import { accessOf } from '../dsl/inventory/sections.ts'
 
 /** Renders form fields for runbook inputs, and reads the inputs from a submitted form. */
 
@@ -41,6 +42,13 @@ function optionsOf(
       ['false', 'no'],
     ] as const
   if (type !== 'host' && pick !== 'host') return values && plain(values)
+  const workHosts = [own(clusters, cluster)].flatMap((one) => (one && accessOf(one).workHost) ?? [])
+  if (workHosts.length > 0)
+    return plain(
+      [...new Set([...workHosts, ...Object.keys(hosts)])].filter(
+        (host) => hosts[host]?.ssh.without !== 'none',
+      ),
+    ).slice(0, mostOptions)
   const near = new Map([
     ...spares.map((host) => [host, `${host} (spare)`] as const),
     ...placed.map(([name, host]) => [host, `${host} (runs ${name})`] as const),

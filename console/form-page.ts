@@ -65,14 +65,15 @@ export async function formPage(
 ): Promise<Page> {
   const program = (await files.programs()).get(name)
   if (program === undefined) return noSuchRunbook(name)
-  require('plan', { runbook: name })
+  const named = fields.text(clusterField)
+  require('plan', { runbook: name, ...(named && { clusters: [named] }) })
   const path = consolePage('', 'runbooks', name)
   const hasCluster = program.inputs['cluster']?.type === 'cluster'
   const clusters = Object.keys(inventory.clusters).filter((one) =>
     may('plan', { runbook: name, clusters: [one] }),
   )
   const cluster = hasCluster
-    ? (clusters.length === 1 ? clusters : clusters.filter((one) => one === fields.text(clusterField)))[0]
+    ? (clusters.length === 1 ? clusters : clusters.filter((one) => one === named))[0]
     : undefined
   const about = proseHtml(program.description)
   if (hasCluster && cluster === undefined)

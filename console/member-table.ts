@@ -81,8 +81,9 @@ function hostColumns({ hosts }: ClusterCheck): readonly Column<{ readonly host: 
   const cell =
     (render: (seen: (typeof hosts)[number]) => Content) =>
     ({ host }: { readonly host: string }) => {
-      const seen = hosts.find((one) => one.host === host && one.reachable)
-      return seen ? render(seen) : unknown
+      const seen = hosts.find((one) => one.host === host)
+      if (seen?.noLogin || host === '') return html`<span class="muted">not available</span>`
+      return seen?.reachable ? render(seen) : unknown
     }
   return [
     ['Free disk', cell(({ freeBytes }) => (freeBytes < 0 ? unknown : bytesText(freeBytes))), 'number'],

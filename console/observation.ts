@@ -30,6 +30,7 @@ const details = z.object({
       z.object({
         host: z.string(),
         reachable: z.boolean(),
+        noLogin: z.boolean().optional(),
         why: z.string(),
         version: z.string(),
         freeBytes: z.number(),

@@ -4,6 +4,7 @@ import { runPath } from '../audit/site/frame.ts'
 import { ageHtml, roughly } from './markup.ts'
 import { type StoredState, greenMs } from './observation.ts'
 import { messageHtml } from '../audit/report/prose.ts'
+import { systems } from '../dsl/systems.ts'
 
 /** Answers whether a cluster could be restored from its backups if all members lost their data. */
 
@@ -27,11 +28,18 @@ const answers = {
     'bad',
     'A run has found a broken backup. Check them all with `quorate backups --verify`, and take a new one.',
   ],
+  doubted: [
+    'In doubt',
+    'bad',
+    'The last check found a problem that affects the latest backup. See the findings.',
+  ],
   unconfirmed: ['In doubt', 'warn', 'Backups exist, but they are not confirmed as this cluster’s.'],
   no: ['Not from a backup', 'bad', 'No usable backup was found, so a recovery needs the data of a member.'],
   unreadable: ['Unknown', 'warn', 'A backup destination could not be read.'],
   unlisted: ['Unknown', 'warn', 'The backups have not been listed recently.'],
 } as const
+
+const doubting = new Set(systems.flatMap(({ backupFindings = [] }) => backupFindings))
 
 export function readinessOf(state: StoredState, nowMs: number): keyof typeof answers {
   const { restorable, drill } = state
@@ -40,6 +48,7 @@ export function readinessOf(state: StoredState, nowMs: number): keyof typeof ans
   if (backedUpUntil(state) === undefined)
     return restorable.unknown.length > 0 ? 'unreadable' : filled.length > 0 ? 'unconfirmed' : 'no'
   if (state.damage) return 'damaged'
+  if (state.check?.diagnosis.findings.some(({ code }) => doubting.has(code))) return 'doubted'
   if (drill && drill.outcome !== 'done') return 'drillFailed'
   if (filled.some((one) => one.state === 'unknown')) return 'unconfirmed'
   return drill && nowMs - drill.atMs < 90 * dayMs ? 'yes' : 'untested'
@@ -59,7 +68,7 @@ export function readinessHtml(
   const nowMs = Date.now()
   const code = readinessOf(state, nowMs)
   const [answer, tone, why] = answers[code]
-  const untilMs = state.damage ? undefined : backedUpUntil(state)
+  const untilMs = state.damage || code === 'doubted' ? undefined : backedUpUntil(state)
   const isCurrent = restorable !== undefined && nowMs - restorable.atMs < currentMs
   // A continuous backup has advanced since it was listed, but a snapshot has only aged.
   const isFollowing =

@@ -12,6 +12,9 @@ import type { Ability } from '../dsl/policy/rules.ts'
 import { policyFor } from '../dsl/policy/vouched.ts'
 import type { Program } from '../dsl/program/program.ts'
 import type { Session, ConsoleLogin } from './login.ts'
+import { findUnavailableStep } from '../dsl/inventory/availability.ts'
+import { accessOf } from '../dsl/inventory/sections.ts'
+import type { Catalogue } from '../dsl/program/action-spec.ts'
 
 /** The console's dependencies. The console is stateless and rereads the files on every request. */
 export interface ConsoleParts extends Pick<SiteOptions, 'ui' | 'verify' | 'log'> {
@@ -21,6 +24,7 @@ export interface ConsoleParts extends Pick<SiteOptions, 'ui' | 'verify' | 'log'>
   readonly files: {
     /** The runbooks without errors, by name. */
     programs(): Promise<ReadonlyMap<string, Program>>
+    actions(): Promise<Catalogue>
     inventory(): Promise<Inventory>
     policy(): Promise<Policy | undefined>
   }
@@ -42,8 +46,10 @@ export async function beginVisit(parts: ConsoleParts, person: Session, fields: Q
   const own = governs(policy) ? policyFor(policy, { by, signer: key?.signer, roles }) : undefined
   if (roles && own === policy)
     throw new Forbidden('The policy no longer allows this console to vouch for roles.')
+  const whyUnavailable = await readAvailability(parts.files, inventory)
   const whyNot = (ability: Ability, target: ChatTarget) =>
-    own && whyNotInChat(own, by, ability, target, inventory)
+    (own && whyNotInChat(own, by, ability, target, inventory)) ??
+    (ability === 'plan' ? whyUnavailable?.(target) : undefined)
   const connection: TemporalConnection = {
     ...withIdentity(parts.connection, `console:${by}`),
     keys: () => ({ ...parts.connection.keys?.(), key }),
@@ -66,5 +72,23 @@ export async function beginVisit(parts: ConsoleParts, person: Session, fields: Q
       const why = whyNot(ability, target)
       if (why !== undefined) throw new Forbidden(why)
     },
+  }
+}
+
+/** Returns undefined if every runbook is available for every cluster. */
+export async function readAvailability(files: ConsoleParts['files'], { clusters }: Inventory) {
+  const limited = Object.values(clusters).filter((cluster) => accessOf(cluster).lacks)
+  if (limited.length === 0) return undefined
+  const [programs, catalogue] = await Promise.all([files.programs(), files.actions()])
+  return ({ runbook = '', clusters: names = Object.keys(clusters) }: ChatTarget) => {
+    const program = programs.get(runbook)
+    if (program?.cluster === undefined) return undefined
+    const whyNotOn = (name = '') =>
+      findUnavailableStep(
+        program,
+        catalogue,
+        limited.find((one) => one.name === name),
+      )?.why
+    return names.every(whyNotOn) ? whyNotOn(names[0]) : undefined
   }
 }

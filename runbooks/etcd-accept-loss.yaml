@@ -16,7 +16,9 @@ checks:
     uses: etcd.survey
   - set:
       lost: ${{ steps.before.findings.filter(f, f.code == "writes-lost") }}
-      hosts: ${{ steps.before.hosts.map(h, h.reachable && h.member != "" && steps.before.etcd.byName[h.member].healthy, h.host) }}
+      hosts: >-
+        ${{ steps.before.workHost != "" ? [steps.before.workHost] :
+        steps.before.hosts.map(h, h.reachable && h.member != "" && steps.before.etcd.byName[h.member].healthy, h.host) }}
   - name: a single cluster is serving and has lost writes
     assert:
       - that: vars.lost.size() > 0

@@ -11,7 +11,7 @@ description: |
   applies all changes made after the snapshot. A snapshot that you specify can come from any tool and can be compressed.
 inputs:
   cluster: { type: cluster, description: The cluster whose backup to test }
-  host: { type: host, description: 'The scratch host for the test, preferably a spare' }
+  host: { type: host, description: 'The scratch host for the test, such as a spare or the work host' }
   backupHost: { type: string, default: '', description: 'Backup host, @BUCKET or @worker. Default: the latest backup' }
   backupPath: { type: string, default: '', description: Path of the backup on that host }
   sample: { type: integer, default: 50, min: 0, max: 500, description: How many keys to compare with the cluster }

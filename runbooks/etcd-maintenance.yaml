@@ -23,6 +23,10 @@ inputs:
       Minimum reclaimable space that justifies defragmentation. This threshold is doubled if less than 45% of the file
       is reclaimable. A third of the threshold is enough if the database uses over 80% of its quota
   backup: { type: boolean, default: true, description: Take a verified backup first }
+  acknowledgeDiskSpace:
+    type: boolean
+    default: false
+    description: For members without SSH, confirms in advance that each disk has space for a second copy of the database
   soak: { type: duration, default: 5s, description: How long all members must stay healthy before moving on }
   maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 
@@ -68,6 +72,14 @@ steps:
       freedBytes: 0
 
   - phase: Back up and compact
+  - id: disks
+    name: confirm that the disks have enough free space
+    if: steps.pause.unmeasured.size() > 0 && !inputs.acknowledgeDiskSpace
+    approve:
+      message: >-
+        Without SSH, Quorate cannot measure the free disk space of ${{ steps.pause.unmeasured.join(', ') }}.
+        Defragmentation writes a second copy of the database (up to ${{ asBytes(steps.before.dbSizeBytes) }}), and etcd
+        exits if its disk fills up. Approve only if each disk has that much free space.
   - id: consent
     name: accept an outage of ${{ inputs.cluster }} during defragmentation
     if: steps.before.margin < 1
@@ -146,6 +158,7 @@ steps:
         uses: etcd.defragment
         with:
           member: ${{ member.name }}
+          acknowledgeDiskSpace: ${{ member.name in steps.pause.unmeasured }}
           outage: ${{ steps.before.margin < 1 }}
       - name: ${{ member.name }} has caught up and the cluster is stable
         gate: etcd.inspect

@@ -7,7 +7,8 @@ description: |
   The run reads an earlier state of a key, a prefix or a Kubernetes namespace. It uses the cluster's own history if
   possible, and otherwise the backups. It shows which keys would be restored and asks for approval. It writes
   only missing keys unless `overwrite` is set, and skips any key that a client has written in the meantime. Keys with a
-  lease are not restored. Values never reach the audit log, chat or Temporal. The `undo` output is the command that
+  lease are not restored, nor are the internal keys of k3s and RKE2.
+  Values never reach the audit log, chat or Temporal. The `undo` output is the command that
   reverts the restore. For Kubernetes objects, the run stops the controller managers while it writes, because their
   garbage collector would otherwise delete the objects.
 inputs:
@@ -32,7 +33,12 @@ inputs:
     { type: string, default: '', description: 'A timeline from `quorate backups`. Default: the one active then' }
   overwrite: { type: boolean, default: false, description: Also reset existing keys to their earlier values }
   host:
-    { type: string, pick: host, default: '', description: "The cluster host to work on. Default: a follower's host" }
+    {
+      type: string,
+      pick: host,
+      default: '',
+      description: "The cluster host to work on. Default: the work host, or a follower's",
+    }
 with:
   host: ${{ vars.host }}
   hosts: ${{ [vars.host] }}
@@ -54,7 +60,8 @@ checks:
       timeline: ${{ inputs.timeline }}
   - set:
       hosts: >-
-        ${{ steps.before.members.map(m, m.healthy && !m.isLeader, m.host) +
+        ${{ steps.found.workHost != "" ? [steps.found.workHost] :
+        steps.before.members.map(m, m.healthy && !m.isLeader, m.host) +
         steps.before.members.map(m, m.isLeader, m.host) }}
   - name: a host is available to work on
     assert:

@@ -18,6 +18,14 @@ export interface ProgramResult {
 
 const longestOutput = 1_048_576
 
+export function basicVariables(): NodeJS.ProcessEnv {
+  const variables = ['PATH', 'HOME', 'USER', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'].flatMap((name) => {
+    const value = process.env[name]
+    return value === undefined ? [] : [[name, value] as const]
+  })
+  return Object.fromEntries(variables)
+}
+
 /**
  * Runs a program on the worker's machine. The program inherits only a few basic environment variables, because other
  * variables may contain secrets. If `signal` aborts or the output exceeds 1 MiB, the program and all its child
@@ -27,13 +35,9 @@ export function runProgram(
   { argv: [file = '', ...args], stdin = '', directory: cwd }: LocalCommand,
   signal: AbortSignal,
 ): Promise<ProgramResult> {
-  const variables = ['PATH', 'HOME', 'USER', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'].flatMap((name) => {
-    const value = process.env[name]
-    return value === undefined ? [] : [[name, value] as const]
-  })
   return new Promise((resolve, reject) => {
     signal.throwIfAborted()
-    const child = spawn(file, args, { cwd, env: Object.fromEntries(variables), detached: true })
+    const child = spawn(file, args, { cwd, env: basicVariables(), detached: true })
     const output = { stdout: [] as Buffer[], stderr: [] as Buffer[] }
     const textOf = (stream: keyof typeof output): string => Buffer.concat(output[stream]).toString()
     const kill = (): void => {

@@ -9,7 +9,7 @@ export const clusterDiagnose = defineAction({
   title: 'find problems and their remedies',
   doc: 'Examines a cluster of any kind, and returns its findings with their codes and remedies. Changes nothing.',
   effect: 'read',
-  needs: ['api', 'host'],
+  needs: ['api'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

@@ -90,6 +90,7 @@ import { patroniInspect } from './dependents/patroni-inspect.ts'
 import { patroniResume, patroniHolds } from './dependents/patroni-resume.ts'
 import { leasesEnd } from './leases/end.ts'
 import { leasesReplace, survivorLeases } from './restore/replace-leases.ts'
+import { snapshotExport } from './restore/export.ts'
 
 /** The list is explicit so that the type checker, search and other tools can see it. */
 export const etcdActions: readonly Action[] = [
@@ -142,6 +143,7 @@ export const etcdActions: readonly Action[] = [
   snapshotFits,
   snapshotDistribute,
   snapshotDiscard,
+  snapshotExport,
   quorumCheck,
   recoverSurvey,
   recoverRecheck,

@@ -25,6 +25,7 @@ const kubeadmFolder = '/etc/kubernetes/manifests'
  * and the hosts with an API server manifest listed under `after.kubeApiserver`.
  */
 export function manifestFolders(cluster: Cluster): ReadonlyMap<string, string> {
+  if (cluster.managed) return new Map()
   const ofEtcd = hostsOf(cluster).map((host): [string, string] => {
     const manifest = podManifestOf(cluster.etcd[host]?.service)
     return [host, manifest === undefined ? kubeadmFolder : dirname(manifest)]

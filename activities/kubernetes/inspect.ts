@@ -15,9 +15,9 @@ import { problemsOf } from '../common/problems.ts'
 export const kubernetesInspect = defineAction({
   name: 'kubernetes.inspect',
   title: 'inspect the control plane',
-  doc: 'Finds the API servers, controller managers and schedulers that kubelets run from manifests. Checks the hosts of the cluster and the hosts listed under after.kubeApiserver. Reports which components are running, which were stopped by a run, and which API servers are ready. Queries each API server from its own host, using the certificate that kubeadm installed there. Changes nothing.',
+  doc: 'Finds the API servers, controller managers and schedulers that kubelets run from manifests. Checks the hosts of the cluster and the hosts listed under after.kubeApiserver. Reports which components are running, which were stopped by a run, and which API servers are ready. Queries each API server from its own host, using the certificate that kubeadm installed there. Finds nothing on a managed cluster. Changes nothing.',
   effect: 'read',
-  needs: ['host'],
+  needs: [],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: clusterInput,

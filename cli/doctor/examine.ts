@@ -162,7 +162,9 @@ function chosenHosts({ hosts }: Inventory, named: readonly string[]): readonly s
   const names = Object.keys(hosts)
   const wrong = named.find((name) => !Object.hasOwn(hosts, name))
   if (wrong !== undefined) throw unknownName('host', wrong, names)
-  return named.length === 0 ? names : [...new Set(named)]
+  return named.length === 0
+    ? names.filter((name) => hosts[name]?.ssh.without !== 'none')
+    : [...new Set(named)]
 }
 
 /** Warns about variables that resemble a known setting. Other unknown variables may be the user's own secrets. */

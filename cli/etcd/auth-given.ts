@@ -1,11 +1,10 @@
 import { resolve } from 'node:path'
 import { withPath } from '../../dsl/inventory/backup-settings.ts'
 import { secretReference } from '../../dsl/inventory/inventory-schema.ts'
-import type { Values } from '../../dsl/util/json.ts'
 import { type Flags, UsageError } from '../command.ts'
 
 /** Returns the inventory's `auth` value from the command line. `shown` formats a path for the inventory. */
-export function authGiven(flags: Flags, shown: (path: string) => string): Values | undefined {
+export function authGiven(flags: Flags, shown: (path: string) => string) {
   const [user, password] = [flags.text('etcd-user'), flags.text('etcd-password')]
   if (user === undefined && password === undefined) return undefined
   if (password === undefined) throw new UsageError('--etcd-user requires --etcd-password.')

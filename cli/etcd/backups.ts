@@ -73,5 +73,5 @@ if a destination is unreachable or a backup is broken.`,
 
 const continuousText = (wholeUntil: string, revision: number): string =>
   wholeUntil === ''
-    ? 'the continuous backup contains nothing newer than the latest snapshot. On an idle cluster, this is normal for up to a minute.'
+    ? 'the continuous backup contains nothing newer than the latest snapshot. If that snapshot is more than a minute old, the cluster is down or the backup is not working: run etcd-inspect.'
     : `the continuous backup is complete up to ${wholeUntil} (revision ${revision}).`

@@ -12,10 +12,13 @@ import { ownInventory } from '../files/inventory-file.ts'
 
 export const inventoryDiscover: Command = {
   name: 'inventory discover',
-  usage: 'HOST … [--inventory FILE] [--cluster NAME] [--yes]',
-  summary: 'discover etcd on hosts and write an inventory for the whole cluster',
+  usage: 'HOST … | URL … [--inventory FILE] [--cluster NAME] [--yes]',
+  summary: 'discover etcd on hosts or at an endpoint, and write an inventory for the whole cluster',
   details: `HOST is [USER@]ADDRESS[:PORT], a name from your SSH configuration, or a host in the inventory. USER also applies to the hosts
 that follow. One host per cluster is enough, because the others are found through the member list. Hosts without etcd become spares.
+
+URL is an endpoint of a cluster that another program manages, such as https://10.0.0.1:2379. It needs no SSH. For such a cluster,
+the command downloads the etcd binaries if this machine lacks them. See \`quorate docs managed\`.
 
 Nothing is changed on the hosts. The command shows each value with its source and asks before writing. The rest of
 the inventory is preserved. Without a terminal, it writes only if you pass --yes.
@@ -35,6 +38,15 @@ rejects the inventory's certificate or login. Other differences do not affect th
     'etcd-user': { value: 'NAME', help: 'the user of that password, up to 256 characters (default: root)' },
     'ssh-config': { value: 'FILE', help: 'use this file instead of your SSH configuration' },
     'known-hosts': { value: 'FILE', help: 'the known_hosts file for SSH' },
+    cacert: { value: 'FILE', help: "for a URL: the CA of the members' certificates" },
+    cert: { value: 'FILE', help: 'for a URL: the client certificate' },
+    key: { value: 'FILE', help: 'for a URL: the key of that certificate' },
+    'load-balanced': { help: 'use only the given URL, which leads to any member' },
+    'managed-by': { value: 'NAME', help: 'the program that manages etcd: k3s, rke2, talos or other' },
+    'work-host': {
+      value: 'HOST',
+      help: "for a managed cluster: the host that runs etcd's binaries (default: the worker's machine)",
+    },
     yes: { help: 'write without asking, and copy a client certificate; never accepts an unknown host key' },
   },
   positionals: { min: 1, max: Infinity },
@@ -50,15 +62,19 @@ rejects the inventory's certificate or login. Other differences do not affect th
     const present = await readPresentInventory(file)
     const { ssh, shown } = sshGiven(flags, file, present.content)
     const auth = authGiven(flags, shown)
-    const discovery = await discover({
-      hosts: positionals,
-      inventory: present.inventory,
-      ssh,
-      shown,
-      cluster: flags.text('cluster'),
-      trust: { ensureFile: ensureKnownHosts, confirm: (unknown) => trusts(invocation, unknown) },
-      onProgress: (line) => terminal.err(line),
-    }).catch((error: unknown) => {
+    const { discoverGivenEndpoints } = await import('./endpoints-given.ts')
+    const discovering = positionals.some((word) => word.includes('://'))
+      ? discoverGivenEndpoints(invocation, present, shown)
+      : discover({
+          hosts: positionals,
+          inventory: present.inventory,
+          ssh,
+          shown,
+          cluster: flags.text('cluster'),
+          trust: { ensureFile: ensureKnownHosts, confirm: (unknown) => trusts(invocation, unknown) },
+          onProgress: (line) => terminal.err(line),
+        })
+    const discovery = await discovering.catch((error: unknown) => {
       throw withoutSecrets(error)
     })
     return closeAfter(discovery, () => conclude(invocation, present, discovery, auth))
@@ -98,6 +114,7 @@ async function conclude(
   const { discoveredText, writeInventory } = await import('./discovered-inventory.ts')
   const { showChange, showDiscovery, showEnd } = await import('./view-discovery.ts')
   const { verifyInventory } = await import('./verify-inventory.ts')
+  const { provideBinaries, withWorkHost } = await import('./work-host.ts')
   const [mode, isJson] = [modeOf(invocation), flags.on('json')]
   if (!isJson) showDiscovery(terminal, discovery)
   if (discovery.obstacle !== '') throw new ActionError(`${discovery.obstacle} Nothing was written.`)
@@ -108,7 +125,7 @@ async function conclude(
     )
 
   const chosen = await chosenCertificates(invocation, mode, present, discovery)
-  const found = withCredentials(discovery.found, chosen, auth)
+  const found = withWorkHost(withCredentials(discovery.found, chosen, auth), present, invocation)
   const text = discoveredText(present, found)
   const differs = text !== present.text
   const file = relative('.', present.file)
@@ -119,6 +136,8 @@ async function conclude(
     for (const certificate of chosen) await copyCertificate(present.file, certificate, discovery.read)
     await writeInventory(present, text)
   }
+  if (written || (!differs && mode === 'yes'))
+    for (const name of clusters) await provideBinaries(present.file, name, (line) => terminal.err(line))
   const verified = written || !differs ? await verifyInventory(present.file, clusters) : []
   const { values, remarks } = discovery
   const certificates = chosen.map(certificateJson)

@@ -11,6 +11,8 @@ import { isHidden } from './machine.ts'
 const fileKeys =
   /^(defaults|hosts \S+) ssh (identity|knownHosts|config)$|^clusters \S+ (tls (ca|cert|key)|backup identity)$/
 
+const localWorkDir = '/var/lib/quorate-worker/work'
+
 /** Returns an inventory that refers to copies of its keys, and those copies, by their paths in the installation. */
 export async function copyInventory(
   file: string,
@@ -31,11 +33,17 @@ export async function copyInventory(
   ] as const)
     if (
       !document.hasIn(['defaults', 'ssh', key]) &&
-      hosts.some(({ ssh }) => !ssh.openssh && ssh[key] === absolute(path))
+      hosts.some(({ ssh }) => !ssh.openssh && !ssh.without && ssh[key] === absolute(path))
     )
       document.setIn(['defaults', 'ssh', key], document.createNode(path))
   if (hosts.some(({ ssh }) => ssh.openssh))
     say(`Put the files that your SSH configuration names in ${installRoot}/worker, and correct its paths.`)
+  for (const { name, workDir } of hosts.filter(({ ssh }) => ssh.without === 'local')) {
+    document.setIn(['hosts', name, 'workDir'], localWorkDir)
+    say(
+      `The worker can write only below ${localWorkDir}, which replaces ${workDir} for ${name}. Move any backups on ${name} there, and keep its binaries below /opt or /usr.`,
+    )
+  }
   const files = new Map<string, Buffer>()
   const copy = (path: string): string => {
     const content = orElse(() => readFileSync(absolute(path)))

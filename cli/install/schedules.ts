@@ -11,6 +11,7 @@ import { withConnection } from '../connection.ts'
 import { seeInventory } from '../files/current-inventory.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { currentUser } from '../identity.ts'
+import { accessOf } from '../../dsl/inventory/sections.ts'
 
 const longestStartMs = 4 * 60_000
 
@@ -78,12 +79,12 @@ function standardSchedules(cluster: Cluster, at: number, say: (line: string) => 
     runbooks: { backup, drill, inspect },
     consoleInputs,
   } = systemOf(cluster)
-  const [host] = cluster.spares
+  const [host = accessOf(cluster).workHost] = cluster.spares
   if (drill && !host)
     say(`${cluster.name} has no spare for drills. Schedule ${drill} with --input host=HOST.`)
   if (backup && !cluster.backup)
     say(
-      `${cluster.name} has no "backup" in the inventory, so its backups stay on a member and are never pruned.`,
+      `${cluster.name} has no "backup" in the inventory, so its backups stay on ${accessOf(cluster).workHost ?? 'a member'} and are never pruned.`,
     )
   const minute = (offset: number) => (7 * at + offset) % 60
   return [

@@ -4,6 +4,7 @@ import { listed } from '../util/near.ts'
 import type { Path } from '../yaml/yaml-node.ts'
 import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands } from './layout.ts'
 import type { AfterSource, EtcdClusterSource, EtcdInventory, EtcdSource } from './schema.ts'
+import { checkManaged } from './managed.ts'
 
 type Check = SectionReport & { readonly inventory: EtcdInventory }
 
@@ -11,7 +12,8 @@ export function checkEtcd(inventory: EtcdInventory, report: SectionReport): void
   const check = { ...report, inventory }
   checkAddresses(check)
   for (const [name, cluster] of Object.entries(inventory.clusters)) {
-    if (runsEtcd(cluster)) checkService(check, name, cluster)
+    if (runsEtcd(cluster)) checkManaged(inventory, name, report)
+    if (runsEtcd(cluster) && !cluster.managed) checkService(check, name, cluster)
     if (cluster.after) checkAfter(check, name, cluster.after)
   }
   if (check.problems.length === 0) checkEndpoints(check)
@@ -100,7 +102,7 @@ function claimEndpoints(check: Check, claim: Claim, taken: readonly Map<string, 
     return check.atValue(claim.path, { code: 'WRONG_VALUE', message, hint })
   }
   const machine = normalAddress(check.inventory.hosts[claim.host]?.address ?? '')
-  for (const [address, port] of endpoints) {
+  for (const [address, port] of endpoints.slice(0, claim.cluster.managed ? 1 : 2)) {
     // Each machine has its own loopback addresses.
     const on = isLoopback(address) && !isLoopback(machine) ? machine : ''
     const endpoint = `${on} ${normalAddress(address)} ${port}`

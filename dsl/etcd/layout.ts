@@ -2,6 +2,7 @@ import { workDirOf } from '../plugin/inventory-section.ts'
 import { bareAddress, bracketed } from '../util/address.ts'
 import { type DeepReadonly, defined, type Filled } from '../util/json.ts'
 import type { AfterSource, EtcdClusterSource, EtcdInventory, EtcdSource } from './schema.ts'
+import { managingPrograms } from './managers.ts'
 
 /** How a host runs etcd for a cluster. Host settings override cluster settings. */
 export type EtcdLayout = DeepReadonly<ReturnType<typeof etcdLayout>>
@@ -39,7 +40,8 @@ export const runsEtcd = ({ kind }: EtcdClusterSource): boolean => kind === undef
 
 /** Returns how a host runs etcd for a cluster. The inventory must be validated, which ensures a complete `service`. */
 export function etcdLayout(source: EtcdInventory, cluster: EtcdClusterSource, host: string) {
-  const etcd = mergedEtcd(source, cluster, host)
+  const merged = mergedEtcd(source, cluster, host)
+  const etcd = cluster.managed ? asManaged(merged, cluster.managed) : merged
   const service = serviceFrom(etcd.service)
   return {
     ...defined(etcd),
@@ -55,6 +57,17 @@ export function etcdLayout(source: EtcdInventory, cluster: EtcdClusterSource, ho
     ...(service.manager === 'static-pod' && broughtPrograms(source, host)),
     service,
     config: configFrom(service, etcd.config),
+  }
+}
+
+/** Adds the paths of the managing program. Its service has no commands that could succeed. */
+function asManaged(etcd: EtcdSource, { by }: NonNullable<EtcdClusterSource['managed']>): EtcdSource {
+  const { serverDirectory } = managingPrograms[by]
+  const dataDir = etcd.dataDir ?? `${serverDirectory}/db/etcd`
+  return {
+    ...etcd,
+    ...(serverDirectory && { dataDir, config: { format: 'yaml', path: `${dataDir}/config` } }),
+    service: Object.fromEntries(serviceCommands.map((command) => [command, ['false']])),
   }
 }
 

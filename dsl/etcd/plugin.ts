@@ -7,7 +7,12 @@ export const etcd = {
     actions: { health: 'etcd.inspect', diagnosis: 'etcd.survey' },
     statusKey: 'etcd',
     runbooks: { inspect: 'etcd-inspect', backup: 'etcd-backup', drill: 'etcd-backup-drill' },
-    restores: { 'some keys': 'etcd-restore-keys', 'the whole cluster': 'etcd-restore-to-time' },
+    restores: {
+      'some keys': 'etcd-restore-keys',
+      'the whole cluster': 'etcd-restore-to-time',
+      'to a snapshot file': 'etcd-export-snapshot',
+    },
+    backupFindings: ['writes-lost', 'backup-lags', 'work-host-unusable'],
     consoleInputs: { hash: false, backups: true },
     // Source: https://github.com/etcd-io/etcd/blob/main/contrib/mixin/alerts/alerts.libsonnet.
     alerts: {

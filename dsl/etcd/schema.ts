@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { SectionSource } from '../plugin/inventory-section.ts'
 import { absolute, file, port, text } from '../plugin/keys.ts'
+import { managerNames } from './managers.ts'
 
 const scheme = z.enum(['http', 'https'])
 const argv = z.array(z.string()).min(1).describe('A command as a list of arguments. It runs without a shell.')
@@ -155,6 +156,29 @@ const after = z
   })
   .describe('External systems that need to know the member list of the cluster.')
 
+const managed = z
+  .strictObject({
+    by: z
+      .enum(managerNames)
+      .describe('The program that manages etcd. Use "other" for an operator or a Helm chart.'),
+    workHost: text.describe(
+      'The host that verifies and restores snapshots. It needs the etcd binaries in its etcd.binDir.',
+    ),
+    loadBalanced: z
+      .boolean()
+      .describe(
+        'Whether the only entry under "members" is an address that leads to any member, such as a Service.',
+      )
+      .exactOptional(),
+    saveToken: z
+      .boolean()
+      .describe(
+        'For k3s and RKE2 over SSH: whether backups include the server token. Requires backup.recipients.',
+      )
+      .exactOptional(),
+  })
+  .describe('Set if another program controls the processes and the membership.')
+
 export const sharedKeys = { etcd: etcd.describe('How etcd is installed.').optional() }
 
 export const clusterKeys = {
@@ -163,6 +187,7 @@ export const clusterKeys = {
     'A directory with one subdirectory of binaries per etcd version (default: binaries)',
   ).optional(),
   after: after.optional(),
+  managed: managed.optional(),
 }
 
 export type EtcdSource = z.output<typeof etcd>

@@ -4,6 +4,7 @@ import { mapValues } from '../util/json.ts'
 import { checkEtcd } from './check.ts'
 import { type AfterSteps, etcdLayout, noAfterSteps, runsEtcd, type EtcdLayout } from './layout.ts'
 import { clusterKeys, type EtcdClusterSource, type EtcdInventory, sharedKeys } from './schema.ts'
+import { managedAccess, managedFrom, type ManagedEtcd } from './managed.ts'
 
 export const etcdSection: InventorySection<
   typeof sharedKeys,
@@ -13,6 +14,7 @@ export const etcdSection: InventorySection<
   keys: { shared: sharedKeys, cluster: clusterKeys },
   check: checkEtcd,
   read,
+  access: ({ managed }) => (managed ? managedAccess(managed) : {}),
   endpoints: ({ etcd }) =>
     mapValues(etcd, (layout) => ({
       ...layout,
@@ -23,13 +25,15 @@ export const etcdSection: InventorySection<
 }
 
 function read(source: EtcdInventory, cluster: EtcdClusterSource, resolve: (path: string) => string) {
-  const hosts = runsEtcd(cluster) ? hostsIn(cluster) : []
+  const managed: ManagedEtcd | undefined = runsEtcd(cluster) ? managedFrom(source, cluster) : undefined
+  const hosts = runsEtcd(cluster) ? hostsIn(cluster).concat(managed?.workHost ?? []) : []
   const { binaries = runsEtcd(cluster) ? 'binaries' : undefined } = cluster
   return {
-    /** The layout by host name, for member hosts, spares and the hosts under `leftOut`. */
+    /** The layout by host name, for member hosts, spares, the work host and the hosts under `leftOut`. */
     etcd: Object.fromEntries<EtcdLayout>(hosts.map((host) => [host, etcdLayout(source, cluster, host)])),
     ...(binaries !== undefined && { binaries: resolve(binaries) }),
     after: afterFrom(cluster.after),
+    ...(managed && { managed }),
   }
 }
 

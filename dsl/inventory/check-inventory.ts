@@ -151,8 +151,13 @@ function checkCluster(check: Check, name: string, cluster: ClusterSource): void 
 function checkBackup(check: Check, name: string, backup: BackupSource): void {
   const at = ['clusters', name, 'backup']
   const places = Object.entries(backup.places).map(([place, { host }]) => ({ path: ['places', place], host }))
-  for (const { path, host } of [{ path: [], host: backup.host }, ...places])
-    if (host !== undefined) checkHost(check, [...at, ...path, 'host'], host)
+  for (const { path, host } of [{ path: [], host: backup.host }, ...places]) {
+    if (host === undefined || !checkHost(check, [...at, ...path, 'host'], host)) continue
+    const { hosts, defaults } = check.inventory
+    const message = `There is no login on "${host}", so it cannot store backups.`
+    if ((hosts[host]?.ssh?.transport ?? defaults.ssh?.transport) === 'none')
+      complain(check, [...at, ...path, 'host'], { code: 'WRONG_VALUE', message })
+  }
   for (const { path, ...complaint } of backupComplaints(backup))
     complain(check, [...at, ...path], { code: 'WRONG_VALUE', ...complaint })
 }

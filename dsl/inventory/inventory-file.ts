@@ -112,7 +112,9 @@ function withoutItself(ssh: SshSource | undefined, name: string): SshSource | un
 }
 
 function sshFrom(ssh: SshSource, resolve: Resolve): SshSettings {
-  const { passphrase, sudoPassword } = ssh
+  const { passphrase, sudoPassword, transport } = ssh
+  if (transport === 'none' || transport === 'local')
+    return { ...sshFrom({ copy: 'relay' }, resolve), without: transport }
   return {
     ...asWritten(ssh, ['transport', 'alias', 'like', 'config']),
     ...(ssh.transport === 'openssh' && { openssh: openSshFrom(ssh, resolve) }),

@@ -46,9 +46,9 @@ const sshName = z.string().regex(/^\w[\w.:+-]{0,254}$/, {
 
 const ssh = z.strictObject({
   transport: z
-    .enum(['ssh2', 'openssh'])
+    .enum(['ssh2', 'openssh', 'none', 'local'])
     .describe(
-      '"ssh2": the built-in client, which does not read any SSH configuration. "openssh": the ssh command on the worker\'s machine, with its configuration. Use it for certificates, hardware keys and ProxyCommand. Default: "ssh2".',
+      '"ssh2": the built-in client, which does not read any SSH configuration. "openssh": the ssh command on the worker\'s machine, with its configuration. Use it for certificates, hardware keys and ProxyCommand. "none": no login, for a member of a managed cluster. "local": the worker\'s own machine, for backups and as a work host. Default: "ssh2".',
     )
     .optional(),
   alias: sshName.describe('For openssh: the host name to pass to ssh. Default: the address.').optional(),

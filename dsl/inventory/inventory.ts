@@ -15,6 +15,8 @@ export type OpenSshSettings = Filled<Pick<SshSource, SshLogin | OnlyOpenSsh>>
 export interface SshSettings extends Filled<Omit<SshSource, OnlyOpenSsh | 'transport'>, SshLogin | 'sudo'> {
   /** Set for `transport: openssh`. `port`, `user`, `identity` and `knownHosts` may then hold unused defaults. */
   readonly openssh?: OpenSshSettings
+  /** Set if the host is not reached over SSH. The other settings are then unused. */
+  readonly without?: 'none' | 'local'
   /** The address under which `knownHosts` lists the host key. Default: the address of the host. */
   readonly keyOf?: string
 }

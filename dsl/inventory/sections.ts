@@ -21,3 +21,5 @@ export type ParsedSections = AllOf<ReturnType<Section['read']>>
 
 /** Returns no endpoints for a kind that is defined in YAML. */
 export const endpointsOf = (cluster: ParsedSections) => ofSections((section) => section.endpoints(cluster))
+
+export const accessOf = (cluster: ParsedSections) => ofSections((section) => section.access(cluster))

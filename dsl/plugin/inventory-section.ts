@@ -2,6 +2,7 @@ import type { z } from 'zod'
 import { addressHint } from '../util/address.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import type { Path } from '../yaml/yaml-node.ts'
+import type { ActionNeed } from '../program/action-spec.ts'
 
 /** A plugin's section of the inventory. `Parsed` becomes part of every `Cluster`. */
 export interface InventorySection<Shared extends z.ZodRawShape, Own extends z.ZodRawShape, Parsed> {
@@ -17,20 +18,31 @@ export interface InventorySection<Shared extends z.ZodRawShape, Own extends z.Zo
   ): Parsed
   /** By host. */
   endpoints(cluster: Parsed): Readonly<Record<string, MemberEndpoint>>
+  access(cluster: Parsed): ClusterAccess
+}
+
+/** Empty for a cluster that Quorate fully controls. */
+export interface ClusterAccess {
+  /** For each need that cannot be met: the reason and the alternative, in full sentences. */
+  readonly lacks?: Readonly<Partial<Record<ActionNeed, string>>>
+  /** The host that stores files and runs binaries in place of the members' hosts. */
+  readonly workHost?: string
 }
 
 type Written<Keys extends z.ZodRawShape> = z.output<z.ZodObject<Keys>>
+type Login = { readonly ssh?: { readonly transport?: string | undefined } | undefined }
 type WorkDir = { readonly workDir?: string | undefined }
 
 interface ListedHosts extends Readonly<Record<'spares' | 'leftOut', readonly string[]>> {
   readonly kind?: string | undefined
   readonly members: Readonly<Record<string, string>>
+  readonly backup?: { readonly recipients: readonly string[] } | undefined
 }
 
 /** The part of an inventory file that a section can read. */
 export interface SectionSource<Shared extends z.ZodRawShape, Own extends z.ZodRawShape> {
-  readonly defaults: Written<Shared> & WorkDir
-  readonly hosts: Readonly<Record<string, Written<Shared> & WorkDir & { readonly address: string }>>
+  readonly defaults: Written<Shared> & WorkDir & Login
+  readonly hosts: Readonly<Record<string, Written<Shared> & WorkDir & Login & { readonly address: string }>>
   readonly clusters: Readonly<Record<string, Written<Own> & ListedHosts>>
 }
 

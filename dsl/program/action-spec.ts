@@ -12,8 +12,14 @@ export const requiredKeys = ({ required }: JsonSchema): readonly string[] =>
  */
 export type NameKind = 'host' | 'location' | 'cluster' | 'member' | 'newMember' | 'anyMember' | 'secret'
 
-/** The members' API, a login on a host, or control of a member's process, configuration and data. */
-export type ActionNeed = 'api' | 'host' | 'process'
+/**
+ * - `api`: the API of any member.
+ * - `members`: the API of each individual member.
+ * - `workHost`: a machine for files and binaries, which can be the worker's own.
+ * - `host`: an SSH login on the host in the input, or else on the members' hosts.
+ * - `process`: control of the membership, or of a member's process, configuration and data.
+ */
+export type ActionNeed = 'api' | 'members' | 'workHost' | 'host' | 'process'
 
 /** The description of an action, without its code. */
 export interface ActionSpec extends PinnedAction {

@@ -9,6 +9,7 @@ inputs:
   host: { type: host, description: The host to work on }
   time: { type: string, default: '', description: Passed to backup.point }
   revision: { type: integer, default: 0, description: Passed to backup.point }
+  timeline: { type: string, default: '', description: Passed to backup.point }
   clusterId: { type: string, default: '', description: Passed to backup.point }
   sample: { type: integer, default: 0, description: Passed to changes.apply }
 with:
@@ -20,6 +21,7 @@ steps:
     with:
       time: ${{ inputs.time }}
       revision: ${{ inputs.revision }}
+      timeline: ${{ inputs.timeline }}
       clusterId: ${{ inputs.clusterId }}
       verify: false
   - id: fetched
@@ -65,6 +67,7 @@ steps:
 outputs:
   host: ${{ vars.host }}
   path: ${{ vars.path }}
+  copy: '${{ steps.point.changesPath == "" ? steps.fetched.paths[inputs.host] : vars.path }}' # On the given host.
   keys: ${{ vars.keys }}
   point: ${{ steps.point }}
   refusesLogin: ${{ vars.refusesLogin }}

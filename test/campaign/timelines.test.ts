@@ -137,7 +137,7 @@ test.each([0, 1, 2])(
       }
       for (const { time, keys } of marks) expect((await restored(at, { time })).keys).toEqual(keys)
       const [firstMs = 0, lastMs = 0] = [marks[0], marks.at(-1)].map((one) => Date.parse(one?.time ?? ''))
-      const random = (order, 2).map(() => new Date(firstMs + pick(lastMs - firstMs)).toISOString())
+      const random = order.map(() => new Date(firstMs + pick(lastMs - firstMs)).toISOString())
       for (const time of [...lost, ...random]) {
         const nearest = await check(time)
         expect(nearest?.length ?? 0).toBeGreaterThanOrEqual(lost.includes(time) ? 2 : 0)

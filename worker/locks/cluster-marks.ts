@@ -5,7 +5,7 @@ import { callLeaseScript, type Mark, type LeaseCall } from '../../activities/hos
 import { sha256 } from '../../audit/record/chain.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { own } from '../../dsl/util/json.ts'
-import { endpointsOf } from '../../dsl/inventory/sections.ts'
+import { endpointsOf, accessOf } from '../../dsl/inventory/sections.ts'
 
 /** A lock lease expires if it is not renewed for this long. All versions of Quorate must use the same value. */
 export const leaseTtlMs = 120_000
@@ -39,13 +39,16 @@ export async function queryHostLeases(
   const inventory = await environment.inventory()
   const cluster = own(inventory.clusters, name)
   if (cluster === undefined) return { marks: [], answered: [], silent: [], isBlind: false }
-  const members = [...new Set(Object.values(cluster.members))]
+  const logins = [...new Set(Object.values(cluster.members))].filter(
+    (host) => !inventory.hosts[host]?.ssh.without,
+  )
+  const members = logins.length > 0 ? logins : [accessOf(cluster).workHost ?? []].flat()
   const answers = new Map<string, readonly Mark[]>()
   let onAnswer = (): void => undefined
   const first = new Promise<void>((resolve) => (onAnswer = resolve))
   const all = Promise.all(
     (only ?? [...new Set([...members, ...cluster.spares])]).map(async (host) => {
-      const subject = subjectOf(cluster, host)
+      const subject = logins.length > 0 ? subjectOf(cluster, host) : sha256(cluster.name).slice(0, 12)
       const got = await attempt(() =>
         callLeaseScript(environment.hosts(inventory).host(host), { ...call, subject }),
       )

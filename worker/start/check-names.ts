@@ -2,7 +2,7 @@ import { attempt } from '../../activities/common/failure.ts'
 import { requireSecret } from '../../activities/common/redact/secret-value.ts'
 import { hostInputs, type HostOwners, whyOutsideLock } from '../../dsl/inventory/lock-rules.ts'
 import { lockLabel, type RunLock } from '../../dsl/program/lock.ts'
-import type { CallStep, Step, Template } from '../../dsl/program/program.ts'
+import type { CallStep, Template } from '../../dsl/program/program.ts'
 import { own, recordOf } from '../../dsl/util/json.ts'
 import { alternatives } from '../../dsl/util/near.ts'
 import { shortened } from '../../dsl/util/text.ts'
@@ -14,6 +14,7 @@ import { eachStepAtStart, type RunAtStart } from './each-step-at-start.ts'
 import { knownTexts, namedInputsOf, type NamingAction } from './named-inputs.ts'
 import type { NameKind } from '../../dsl/program/action-spec.ts'
 import { isNoHost } from '../../dsl/inventory/backup-settings.ts'
+import { actionOf } from '../../dsl/inventory/availability.ts'
 
 /** Everything that a name in a runbook can refer to. */
 export interface NamesOfWorker {
@@ -146,9 +147,6 @@ class NameCheck {
 }
 
 type Templates = Readonly<Record<string, Template>>
-
-const actionOf = (step: Step): string =>
-  step.kind === 'uses' ? step.uses : step.kind === 'gate' ? step.gate : ''
 
 function defaultOf({ input }: NamingAction, field: string): Template | undefined {
   const value = recordOf(recordOf(input['properties'])[field])['default']

@@ -12,6 +12,7 @@ import { withContext } from './begin-run.ts'
 import { checkStart } from './check-start.ts'
 import { loadFleet } from './fleet.ts'
 import { loadRunbook } from './load.ts'
+import { findUnavailableStep } from '../../dsl/inventory/availability.ts'
 
 export interface ScheduleCheck {
   readonly start: SignedStart
@@ -45,6 +46,10 @@ async function requireRunnable({ start, signature }: ScheduleCheck, parts: Worke
   const begun = await withContext(loaded, { id, key: '' }, { kind, policy, by, signer, overrides: [] }, parts)
   const run = { ...begun, ...(kind === 'run' && (await checkStart(begun, id, { ...parts, inventory }))) }
   if (run.refusal) throw new InputError(run.refusal.why)
+  const [unavailable] = clusters.flatMap(
+    (name) => findUnavailableStep(loaded.program, parts.catalogue, inventory.clusters[name]) ?? [],
+  )
+  if (unavailable) throw new InputError(unavailable.why)
   const named = targetOfRun(run, clusterOf(run), inventory)
   const target =
     kind === 'fleet' ? targetOf({ ...named, clusters: [...named.clusters, ...clusters] }, inventory) : named

@@ -5,6 +5,7 @@ import type { LoadedRun } from '../../workflows/contract/run-api.ts'
 import type { Channels } from '../notifications/channels.ts'
 import { checkNames } from './check-names.ts'
 import { chooseLock } from './choose-lock.ts'
+import { findUnavailable } from './check-available.ts'
 
 interface StartOptions {
   readonly catalogue: Catalogue
@@ -24,7 +25,12 @@ export async function checkStart(
   const lock = await chooseLock(run, inventory)
   const channels = await readChannels().then(Object.keys, () => [])
   const names = await checkNames(run, lock, { catalogue, inventory, channels })
-  const checked = { ...names, warnings: [...(loaded.warnings ?? []), ...(names.warnings ?? [])] }
+  const refusal = await findUnavailable(run, catalogue, inventory)
+  const checked = {
+    ...names,
+    ...(refusal && { refusal }),
+    warnings: [...(loaded.warnings ?? []), ...(names.warnings ?? [])],
+  }
   if (lock === undefined) return checked
   const entries = (lock.hosts ?? []).map((host) => inventory.hosts[host])
   return { lock: { ...lock, digest: digestOf({ lock, inputs, read, entries }) }, ...checked }

@@ -17,6 +17,7 @@ import { preflight, unrecordedReads } from './preflight.ts'
 import type { WorkerParts } from '../parts.ts'
 import { defined, own } from '../../dsl/util/json.ts'
 import { systemOf } from '../../dsl/systems.ts'
+import { findUnavailable } from './check-available.ts'
 
 /**
  * Plans runbooks inside an activity, using the same planner as `quorate plan`. Locks and permissions are ignored,
@@ -34,6 +35,9 @@ export function planningFor(asking: RunIdentity, parts: WorkerParts, signal: Abo
     // Remote jobs and scratch files are named after the key, and plans run concurrently.
     const run = { id: asking.id, key: randomUUID(), runbook, hash: loaded.hash, cluster }
     const startedAt = new Date().toISOString()
+    const given = initialValues(loaded, run, startedAt)
+    const unavailable = await findUnavailable({ program: loaded.program, given }, catalogue, inventory)
+    if (unavailable) return unavailable.why
     const ports: PlanPorts = {
       read: unrecordedReads(run, parts, signal),
       preview: async ({ action: name, ...call }, model, unknown, recovery) => {
@@ -47,7 +51,6 @@ export function planningFor(asking: RunIdentity, parts: WorkerParts, signal: Abo
       (seen) => seen.model,
       () => undefined,
     )
-    const given = initialValues(loaded, run, startedAt)
     const { verdict } = await makePlan({
       program: loaded.program,
       given,

@@ -216,7 +216,8 @@ export interface ClusterRequest {
 }
 
 export interface ClusterSnapshot {
-  readonly model: ClusterModel
+  /** Missing if the members cannot be queried one by one. */
+  readonly model?: ClusterModel
   readonly fingerprint: Fingerprint
 }
 

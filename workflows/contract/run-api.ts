@@ -173,6 +173,8 @@ export interface RunMemo {
   /** The user starting the run. Defaults to the client's identity. */
   readonly by?: string
   readonly reason?: string
+  /** Set if the client is an AI assistant. */
+  readonly via?: 'assistant'
   /** Wait for the lock if another run holds it. By default, the run ends instead. */
   readonly wait?: boolean
   /** Measure the availability of the cluster during the run. The default is in the inventory. */
@@ -321,6 +323,8 @@ export interface LoadRequest {
   readonly by?: string
   /** The reason for the run. Written to the audit log. */
   readonly reason?: string
+  /** Set if the client is an AI assistant. */
+  readonly via?: 'assistant'
   /** The workflow ID of the plan to execute. */
   readonly planId?: string
   /** The plan to execute, if the client already has its `PlanPin`. */
@@ -392,7 +396,7 @@ export interface LoadedRun extends RunBasis {
 }
 
 /** Why a run is refused at the start: the first offending step, and the reasons for all offending steps. */
-export type StartRefusal = Omit<StepRefusal, 'code'>
+export type StartRefusal = Omit<StepRefusal, 'code'> & { readonly code?: 'not-available' }
 
 /** Input of the `quorate.holder` activity, which returns a `LockHolder`, or null if the lock is free. */
 export type HolderRequest = LockAddress & {

@@ -11,11 +11,12 @@ import { type FieldRule, textField } from '../decisions/update-argument.ts'
 /** Returns the run's memo, omitting fields of the wrong type. The worker validates the content of `proof`. */
 export function memoOf(): RunMemo {
   const memo: Partial<Record<keyof RunMemo, unknown>> = workflowInfo().memo ?? {}
-  const { by, reason, wait, probe, watch, plan, override, fleet, hash, thread, consent, proof } = memo
+  const { by, reason, via, wait, probe, watch, plan, override, fleet, hash, thread, consent, proof } = memo
   const { continueAfterEvents, fullAfterEvents } = memo
   return {
     ...(typeof by === 'string' && by !== '' ? { by } : {}),
     ...(typeof reason === 'string' ? { reason } : {}),
+    ...(via === 'assistant' ? { via } : {}),
     ...(typeof wait === 'boolean' ? { wait } : {}),
     ...(typeof probe === 'boolean' ? { probe } : {}),
     ...(typeof watch === 'boolean' ? { watch } : {}),

@@ -120,9 +120,9 @@ async function confirmed(session: RunSession, request: Carried): Promise<Carried
   return { ...request, loaded, state: { ...request.state, asks: 1 } }
 }
 
-const refusedAtStart = ({ step, summary, why }: StartRefusal): Exclude<RunEnd, { kind: 'done' }> => ({
+const refusedAtStart = ({ step, summary, why, code }: StartRefusal): Exclude<RunEnd, { kind: 'done' }> => ({
   kind: 'failed',
-  failure: { kind: 'refused', code: 'invalid-input', step, summary, message: why },
+  failure: { kind: 'refused', code: code ?? 'invalid-input', step, summary, message: why },
   tally: { done: [], unsure: [], undone: [] },
 })
 
@@ -140,7 +140,7 @@ async function noteRecovery(session: RunSession): Promise<void> {
 }
 
 async function firstCarried(session: RunSession, given: SplitInput): Promise<Carried> {
-  const { by, reason, override, plan, proof, hash } = memoOf()
+  const { by, reason, via, override, plan, proof, hash } = memoOf()
   const { id, key, runbook } = session.identity
   const loaded = await load({
     runbook,
@@ -148,7 +148,7 @@ async function firstCarried(session: RunSession, given: SplitInput): Promise<Car
     ...(override !== undefined && { overrides: [override].flat() }),
     ...(plan?.lock !== undefined && { plan }),
     run: { id, key },
-    ...defined({ by, reason, proof }),
+    ...defined({ by, reason, via, proof }),
   })
   if (loaded.program.format !== 1) {
     throw failure(

@@ -42,9 +42,13 @@ export const noStep: NextStep = {
   script: '',
 }
 
-/** Converts findings into human-readable advice and a next step. */
+/** Converts findings into human-readable advice and a next step. `verdict` replaces the statement that all is well. */
 export function adviceOf(
-  { cluster, unknown }: { readonly cluster: string; readonly unknown: readonly string[] },
+  {
+    cluster,
+    unknown,
+    verdict,
+  }: { readonly cluster: string; readonly verdict?: string; readonly unknown: readonly string[] },
   findings: readonly Finding[],
 ) {
   const steps = findings.map(({ severity, message, host, remedy }): NextStep => {
@@ -56,7 +60,7 @@ export function adviceOf(
     unknown.length === 0
       ? `${cluster} is healthy. No action is needed.`
       : `The members of ${cluster} are healthy, but some checks could not be completed: ${unknown.join(' ')}`
-  const [first = { ...noStep, text: nothing }] = steps
+  const [first = { ...noStep, text: verdict ? sentences(verdict, ...unknown) : nothing }] = steps
   return {
     // Maintenance that cannot run yet must not hide maintenance that can, and that may unblock it.
     next: (first.kind === 'none' && steps.find(({ command }) => command !== '')) || first,

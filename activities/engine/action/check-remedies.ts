@@ -49,7 +49,9 @@ export function checkRemedies(findings: readonly Finding[], tryPlan: TryPlan): P
       refusals.push({ fact: 'refusal', value, at: new Date().toISOString() })
     }
     const text = sentences(
-      'No automatic remedy is available.',
+      finding === findings[0]
+        ? 'No automatic remedy is available.'
+        : 'No automatic remedy is available yet. Inspect again after the earlier findings are resolved.',
       ...new Set(refusals.map(({ value }) => value)),
     )
     return { ...without(text), evidence: [...finding.evidence, ...refusals] }

@@ -24,7 +24,7 @@ import {
 } from '../../common/failure.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
 import { GateTimeout, pollGate } from '../action/gate.ts'
-import { runGuards, acquireDisruptionLock } from './guards.ts'
+import { runGuards, acquireDisruptionLock, requireAvailable } from './guards.ts'
 import { type HeldLocks, requireLocks, withGuardedCluster } from './run-lock.ts'
 import { completeContext, type OwnParts } from './context.ts'
 import { commandObserver } from './observers.ts'
@@ -316,6 +316,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
   const { request, environment, attempt, action, record, onProgress } = execution
   const { recorder } = record
   const inventory = await environment.inventory()
+  requireAvailable(action, request, inventory)
   const repeated = attempt.number > 1 || record.touched
   const { shared } = environment
   const own: OwnParts = {

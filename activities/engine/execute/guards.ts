@@ -5,6 +5,7 @@ import type { Environment } from '../action/environment.ts'
 import type { Refusal } from '../action/kind.ts'
 import { kindOf } from './kind-of.ts'
 import { InputError, RefusedError } from '../../common/failure.ts'
+import { whyActionUnavailable } from '../../../dsl/inventory/availability.ts'
 
 /** Returns true if the effect can cause loss of quorum or data. */
 export const harms = ({ effect }: Pick<Action, 'effect'>): boolean =>
@@ -51,6 +52,16 @@ export function refuseOtherCluster(
     `${name} was not run on ${cluster}: the run holds ${run.cluster === undefined ? 'no lock' : `the lock on ${run.cluster}`}, and another run may be changing ${cluster}. Specify the cluster at the top level of the runbook and use a separate run for each cluster.`,
     { guard: 'lock' },
   )
+}
+
+/** Throws `RefusedError` if the inventory does not give the access that an action needs. */
+export function requireAvailable(
+  action: Action,
+  request: Pick<ActionRequest, 'run' | 'with'>,
+  inventory: ActionContext['inventory'],
+): void {
+  const why = whyActionUnavailable(action, request.with, request.run.cluster, inventory)
+  if (why !== undefined) throw new RefusedError(why, { code: 'not-available' })
 }
 
 /** The step that is currently disrupting each cluster, in this worker. */

@@ -10,7 +10,7 @@ import type { Environment, SystemConnections } from '../action/environment.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
 import { asJson } from '../../common/as-json.ts'
 import { classifyError, kinds } from './execute.ts'
-import { runGuards, harms } from './guards.ts'
+import { runGuards, harms, requireAvailable } from './guards.ts'
 import { withGuardedCluster } from './run-lock.ts'
 import { ActionError, refusalFields } from '../../common/failure.ts'
 import { type ChangeRecord, changeRecord } from '../action/preview-context.ts'
@@ -49,6 +49,7 @@ async function previewChanges(
       ended,
     )
     const context = withoutHosts(reading, recovery?.unreachable ?? [])
+    requireAvailable(action, request, context.inventory)
     const call = { action, prepared: action.prepare(request.with), request, inventory: context.inventory }
     const prepared = withGuardedCluster(call)
     const preview = await changesOf({ action, prepared, context, record, environment, recovery })

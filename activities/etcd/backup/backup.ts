@@ -16,13 +16,16 @@ import { readSettingsToSave } from '../config/saved-settings.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 import { readLeased } from '../leases/census.ts'
 import { attempt } from '../../common/failure.ts'
+import { sealToken } from './server-token.ts'
+import { readExportMarker } from './exported.ts'
+import { storingHosts } from '../client/pool.ts'
 
 export const backup = defineAction({
   name: 'etcd.backup',
   title: 'take a verified snapshot',
-  doc: "Takes a snapshot from a healthy voting member whose data matches the majority. The snapshot is saved on that member's host or on a spare. Prefers followers to the leader, and picks the member with the least lag. The snapshot counts as a backup only after its embedded SHA-256 is verified and `etcdutl snapshot status` succeeds. Stores the backup in every backup destination in the inventory. If no destination is configured, uses backups/ in the host's work directory. One successful destination is enough; `missed` lists the destinations that failed. A copy in a bucket is verified by reading it back. A backup that goes to another host or a bucket, or is encrypted with age, is streamed through the worker's memory and never written to the worker's disk. If etcd does not authorize the member's own certificate to take a snapshot, the worker requests the snapshot instead. Writes a manifest next to the backup, which includes the member's settings without secrets.",
+  doc: "Takes a snapshot from a healthy voting member whose data matches the majority. The snapshot is saved on that member's host, on a spare, or on the work host of a managed cluster. Prefers followers to the leader, and picks the member with the least lag. The snapshot counts as a backup only after its embedded SHA-256 is verified and `etcdutl snapshot status` succeeds. Stores the backup in every backup destination in the inventory. If no destination is configured, uses backups/ in the host's work directory. One successful destination is enough; `missed` lists the destinations that failed. A copy in a bucket is verified by reading it back. A backup that goes to another host or a bucket, or is encrypted with age, is streamed through the worker's memory and never written to the worker's disk. If etcd does not authorize the member's own certificate to take a snapshot, the worker requests the snapshot instead. Writes a manifest next to the backup, which includes the member's settings without secrets.",
   effect: 'change',
-  needs: ['api', 'host'],
+  needs: ['api', 'workHost'],
   unattended: true,
   subject: ['cluster'],
   input: z.strictObject({
@@ -68,7 +71,9 @@ export const backup = defineAction({
     copies: z.array(z.string()).describe('All copies of the backup, as HOST:PATH'),
     missed: z
       .array(z.string())
-      .describe('The destinations that did not receive a copy, each with the reason'),
+      .describe(
+        'The destinations that did not receive a copy, each with the reason, and a server token that could not be saved',
+      ),
   }),
   example: { cluster: 'demo', avoid: 'host-1' },
   complete: (given) => ({ differing: [], copies: [], missed: [], ...given }),
@@ -86,17 +91,33 @@ export const backup = defineAction({
     const taking = { ...asked, cluster, seen, differing, bytesPerSecond, isEncrypted: encrypt !== undefined }
     const { member, taker, places, taken } = await takeFromBest(context, taking)
     const { id: memberId, version, raftTerm: term } = member
-    const [config, counted] = await Promise.all([
-      readSettingsToSave(etcdHost({ cluster, host: member.host }, context)),
-      attempt(() => readLeased(context.cluster(name).endpoint(member.host).keyspace(context.signal))),
+    const keyspace = context.cluster(name).endpoint(member.host).keyspace(context.signal)
+    const [config, counted, { token, problems }, exported] = await Promise.all([
+      cluster.managed ? undefined : readSettingsToSave(etcdHost({ cluster, host: member.host }, context)),
+      attempt(() => readLeased(keyspace)),
+      sealToken({ cluster, context }, member.host, keyspace),
+      readExportMarker(cluster, keyspace),
     ])
     const leased = 'value' in counted ? counted.value.census : undefined
     const { copies, missed } = await keepSnapshot({ context, cluster }, places, {
       from: taker,
       bytesPerSecond,
       taken,
-      source: { clusterId: seen.clusterId, member: member.name, memberId, version, term, config, leased },
-      memberHosts: seen.members.flatMap(({ host, healthy }) => (healthy && host ? host : [])),
+      source: {
+        clusterId: seen.clusterId,
+        member: member.name,
+        memberId,
+        version,
+        term,
+        config,
+        leased,
+        token,
+      },
+      ...(exported && exported.since <= taken.revision && { exported: exported.marker }),
+      memberHosts: storingHosts(
+        cluster,
+        seen.members.flatMap(({ host, healthy }) => (healthy && host ? host : [])),
+      ),
     })
     await forgetLeftovers(context, cluster, [taker, received.host].filter(Boolean))
     const [{ host, path, manifest }] = copies
@@ -107,7 +128,7 @@ export const backup = defineAction({
       ...reportedFacts(manifest),
       differing,
       copies: copies.map((copy) => `${copy.host}:${copy.path}`),
-      missed,
+      missed: [...missed, ...problems],
     }
   },
 })

@@ -9,7 +9,7 @@ interface Keeping extends Omit<Storing, 'facts' | 'encrypt'> {
   /** The member that the snapshot came from. */
   readonly source: Pick<
     Storing['facts'],
-    'clusterId' | 'member' | 'memberId' | 'version' | 'term' | 'config' | 'leased'
+    'clusterId' | 'member' | 'memberId' | 'version' | 'term' | 'config' | 'leased' | 'token'
   >
 }
 

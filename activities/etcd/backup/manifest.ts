@@ -52,6 +52,8 @@ const stored = z.object({
   config: savedSettings.optional(),
   /** The leased keys just after the snapshot; absent before version 0.4.0, or if they could not be read. */
   leased: leaseCensus.optional(),
+  /** The server token of k3s or RKE2, encrypted with age and encoded in base64. */
+  token: z.string().optional(),
   /** The age recipients that the file is encrypted to; empty if it is not encrypted. */
   recipients: z.array(z.string()),
 })

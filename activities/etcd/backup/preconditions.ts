@@ -48,7 +48,7 @@ export function sourceHosts({ members }: Cluster, avoid: string): readonly strin
 export const backupSource: Precondition<Backing> = {
   name: 'backup-source',
   requires:
-    'The host of a healthy voting member has etcdctl and a writable directory with enough free space for the snapshot.',
+    'The host of a healthy voting member, or the work host of a managed cluster, has etcdctl and a writable directory with enough free space for the snapshot.',
   inputs: ['cluster', 'avoid', 'beforeDefragment'],
   establishedBy: startingActions,
   onAnyHost: true,
@@ -129,19 +129,20 @@ const defragmentationNeed = ({ dataDir }: EtcdLayout, status: EndpointStatus): N
 /** Returns the space to reserve for a snapshot, allowing for database growth. */
 export const snapshotBytes = (dbSizeBytes: number): number => Math.ceil(dbSizeBytes * 1.1) + 16 * 1024 * 1024
 
-/** Checks whether a snapshot can be taken on a member's host. A host failure does not cause an exception. */
-export async function canTakeOn(context: ActionContext, asked: Backing, name: string): Promise<Answer> {
+/** Checks whether a snapshot can be taken on a member's host, or on the work host. A host failure does not cause an exception. */
+export async function canTakeOn(context: ActionContext, asked: Backing, from: string): Promise<Answer> {
+  const name = clusterNamed(context.inventory, asked.cluster).managed?.workHost ?? from
   const { remote: host, layout, cluster } = etcdHost({ cluster: asked.cluster, host: name }, context)
   const here = writableDestinations(cluster).filter((place) => (place.host ?? name) === name)
   const stays = here.length > 0 && cluster.backup?.recipients.length === 0
   const directories = [...here.map(({ directory }) => directory), ...(stays ? [] : [ownDirectory(host)])]
   const etcdctl = serviceManager(layout.service).needsProgramsBrought ? '' : `${layout.binDir}/etcdctl`
   const seen = await attempt(async () => {
-    const status = await statusOn(context, cluster.name, name)
+    const status = await statusOn(context, cluster.name, from)
     const bytes = snapshotBytes(status.dbSizeBytes)
     const needs = [
       ...directories.map((directory) => ({ directory, bytes, what: `a snapshot in ${directory}` })),
-      ...(asked.beforeDefragment ? [defragmentationNeed(layout, status)] : []),
+      ...(asked.beforeDefragment && name === from ? [defragmentationNeed(layout, status)] : []),
     ]
     const room = await hasRoom(host, needs, etcdctl)
     // If an earlier attempt has already saved the snapshot, no more space is needed.

@@ -7,6 +7,8 @@ import { type BackupLocation, backupLocations, type Backups, findBackups, ownDir
 import { guessLineage, Lineage, type TimelineRecord, timelineFile } from './timeline.ts'
 import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
 import { askStatus } from './member-status.ts'
+import { storingHosts } from '../client/pool.ts'
+import { withExportedTimeline } from './exported.ts'
 
 /**
  * The backups and timelines stored under a cluster's name, plus the lineage that shows which of them really belong to
@@ -29,11 +31,13 @@ export async function readRepository(
   clusterId: string | Promise<string> = readClusterId(context, cluster),
 ): Promise<Repository> {
   const [found, id] = await Promise.all([
-    findBackups(context, cluster.name, backupLocations(cluster, context)),
+    findBackups(context, cluster.name, backupLocations(cluster, context)).then((all) =>
+      withExportedTimeline({ cluster, context }, all),
+    ),
     clusterId,
   ])
   const records = found.timelines.map(({ timeline }) => timeline)
-  const onHosts = Object.values(cluster.members).map((name) => {
+  const onHosts = storingHosts(cluster, Object.values(cluster.members)).map((name) => {
     const directory = ownDirectory(context.host(name))
     const there = found.timelines.filter((one) => one.host === name && one.directory === directory)
     return there.toSorted((a, b) => b.timeline.beganMs - a.timeline.beganMs)[0]?.timeline

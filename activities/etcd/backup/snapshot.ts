@@ -58,7 +58,10 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   const more = [String(bytesPerSecond), layout.clientAddress ?? layout.address, String(layout.clientPort)]
   let begunAt = new Date().toISOString()
   // After this quorum read, the member has applied every previously acknowledged write.
-  await context.cluster(cluster.name).endpoint(from).readThroughQuorum({ signal: context.signal })
+  const read = await context
+    .cluster(cluster.name)
+    .endpoint(from)
+    .readThroughQuorum({ signal: context.signal })
   const showSaved = (done: number) =>
     context.progress({ text: 'saving', done, total: dbSizeBytes, unit: 'bytes' })
   const save = (part: readonly string[], { flags, login } = { flags: [] as readonly string[], login: '' }) =>
@@ -76,7 +79,7 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
       ;({ begunAt } = taking.received)
       return save(['kept'])
     }
-    const access = await findEtcdctlAccess(context, cluster, taking)
+    const access = cluster.managed ? undefined : await findEtcdctlAccess(context, cluster, taking)
     if (access === undefined) return saveThroughWorker()
     return save([], access).catch((error: unknown) => {
       if (error instanceof JobFailed && turnedAway.test(error.said)) return saveThroughWorker()
@@ -89,6 +92,10 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   // A retry reattaches to the first attempt's job and uses that job's start time. Earlier releases did not print the
   // start time.
   const takenAt = /^begun (.+)$/m.exec(stdout)?.[1] ?? begunAt
+  if (cluster.managed?.loadBalanced && takenAt === begunAt && Math.max(1, facts.revision) < read.revision)
+    throw new ActionError(
+      'The load balancer chose a member that lags, so the snapshot is out of date. Try again.',
+    )
   return {
     ...facts,
     takenAt,
@@ -165,16 +172,18 @@ export function reportSaved(output: string, report: (bytes: number) => void): vo
  */
 export async function forgetLeftovers(context: ActionContext, cluster: Cluster, others: readonly string[]) {
   await Promise.all(
-    [...new Set([...Object.values(cluster.members), ...others])].map(async (name) => {
-      const host = context.host(name)
-      const argv = ['sh', '-c', leftoversScript, 'leftovers', ownDirectory(host), plainName(cluster.name)]
-      const removed = withinTime(
-        { ms: 15_000, signal: context.signal },
-        (signal) => host.job(jobKey(context, 'leftovers'), { argv }, { signal }),
-        () => new ActionError(`${name} did not remove leftover snapshots within 15 s.`),
-      )
-      await removed.catch(() => undefined)
-    }),
+    [...new Set([...(cluster.managed ? [] : Object.values(cluster.members)), ...others])].map(
+      async (name) => {
+        const host = context.host(name)
+        const argv = ['sh', '-c', leftoversScript, 'leftovers', ownDirectory(host), plainName(cluster.name)]
+        const removed = withinTime(
+          { ms: 15_000, signal: context.signal },
+          (signal) => host.job(jobKey(context, 'leftovers'), { argv }, { signal }),
+          () => new ActionError(`${name} did not remove leftover snapshots within 15 s.`),
+        )
+        await removed.catch(() => undefined)
+      },
+    ),
   )
 }
 

@@ -12,6 +12,7 @@ import type { TakenSnapshot } from './snapshot.ts'
 import { copyTimelines } from './repository.ts'
 import { type Backup, type BackupLocation, findBackups, ownDirectory } from './store.ts'
 import { Lineage, type TimelineRecord } from './timeline.ts'
+import { type ExportMarker, timelineOfExport } from './exported.ts'
 
 export interface Storing {
   /** The host that has the snapshot. */
@@ -22,6 +23,8 @@ export interface Storing {
   readonly bytesPerSecond: number
   /** The members' hosts. They also store the timelines, so that each host can later be matched to its cluster. */
   readonly memberHosts: readonly string[]
+  /** Set if the data was restored from an export. */
+  readonly exported?: ExportMarker
   readonly facts: Omit<BackupManifest, 'sequence' | 'file' | 'storedBytes' | 'storedSha256'>
 }
 
@@ -43,7 +46,9 @@ export async function storeCopies(
   const known = looks.flatMap(({ backups }) => backups)
   const found = { timelines: looks.flatMap(({ timelines }) => timelines) }
   const records = found.timelines.map(({ timeline }) => timeline)
-  const timelines = timelinesOf(records, facts)
+  const began = { clusterId: facts.clusterId, beganMs: Date.parse(facts.takenAt) }
+  const restored = storing.exported && timelineOfExport(storing.exported, records, began)
+  const timelines = timelinesOf(records.concat(restored ?? []), facts)
   const silentHosts = new Set(looks.flatMap(({ silent }) => silent))
   const hosts = own.filter(({ host }) => !silentHosts.has(host))
   // Failing to write the timelines to a host is harmless, because the destinations have them too.

@@ -1,7 +1,7 @@
 import { isNoHost, type StoreDestination } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { hostsOf } from '../client/pool.ts'
+import { hostsOf, storingHosts } from '../client/pool.ts'
 import { jsonIn } from '../../common/as-json.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
 import { collect, inOrder } from '../../common/in-order.ts'
@@ -67,9 +67,17 @@ export function directoriesOf(
 export const writableDestinations = ({ backup }: Pick<Cluster, 'backup'>): readonly StoreDestination[] =>
   (backup?.places ?? []).filter(({ readOnly }) => !readOnly)
 
-export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'members'>): string[] {
+export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'members' | 'managed'>): string[] {
+  if (cluster.managed && !cluster.backup)
+    return [
+      `${cluster.name} has no \`backup\` section in the inventory, so its backups stay unencrypted on ${cluster.managed.workHost} and are never pruned.`,
+    ]
   const members = Object.values(cluster.members)
-  if (writableDestinations(cluster).some(({ host }) => host !== undefined && !members.includes(host)))
+  if (
+    writableDestinations(cluster).some(
+      ({ host = cluster.managed?.workHost }) => host !== undefined && !members.includes(host),
+    )
+  )
     return []
   return [
     `${cluster.name} has no backup destination outside its own members, so its backups could be lost together with the cluster. Add another host or a bucket under backup.places in the inventory.`,
@@ -81,7 +89,7 @@ export function backupLocations(
   cluster: Cluster,
   context: Pick<ActionContext, 'host'>,
 ): readonly BackupLocation[] {
-  const hosts = hostsOf(cluster)
+  const hosts = storingHosts(cluster, hostsOf(cluster))
   const own = hosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
   const all = [...(cluster.backup?.places ?? []).flatMap((place) => directoriesOf(place, hosts)), ...own]
   return [...new Map(all.map((place) => [`${place.host}:${place.directory}`, place])).values()]

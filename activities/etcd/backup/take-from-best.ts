@@ -63,6 +63,8 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
     })
     return { member, taker, places: named.length > 0 ? named : [own], taken }
   }
+  const { managed } = cluster
+  if (managed) return fromFirstAble(sources, seen, (source) => takeOn(managed.workHost, source))
   const best = sender ?? sources[0]
   const spare = sender
     ? received.host
@@ -83,13 +85,18 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
  * Returns the healthy voting members with correct data: followers before the leader, then by lag and name. A host that
  * already has a job from an earlier attempt comes first.
  */
-async function sourcesOf(context: ActionContext, { seen, differing }: Taking, hosts: readonly string[]) {
+async function sourcesOf(
+  context: ActionContext,
+  { cluster, seen, differing }: Taking,
+  hosts: readonly string[],
+) {
   const able = seen.members
     .filter(({ healthy, isLearner }) => healthy && !isLearner)
     .filter(({ host, name }) => hosts.includes(host) && !differing.includes(name))
     .toSorted(
       (a, b) => Number(a.isLeader) - Number(b.isLeader) || a.lag - b.lag || (a.name < b.name ? -1 : 1),
     )
+  if (cluster.managed) return able
   const begun = await Promise.all(
     able.map(({ host }) => attempt(() => hasJob(context.host(host), jobKey(context)))),
   )

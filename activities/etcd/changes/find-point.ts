@@ -45,7 +45,7 @@ export const backupPoint = defineAction({
   title: 'find the restore point',
   doc: "Finds the latest restore point at or before a time or revision, or the latest restore point overall. A time refers to the timeline that was active at that time. A revision refers to the history of the cluster's current data. With continuous backup, refuses a time that the stored changes do not cover, and reports the nearest restorable times. Reads the preceding snapshot and every continuous backup segment up to the restore point. A segment is unusable if it is missing, is damaged or conflicts with another segment. Refuses if a required segment is unusable in every backup destination. If no time or revision is given, the restore point ends just before that segment instead.",
   effect: 'read',
-  needs: ['host'],
+  needs: ['workHost'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
@@ -242,7 +242,7 @@ async function describeAlternatives(
     times.length > 0 &&
       `The nearest restorable ${times.length > 1 ? 'times are' : 'time is'} ${times.join(' and ')}.`,
     undone.length > 0 &&
-      `A restore rolled back later revisions of timelines ${listed(undone, 10)}. To use those revisions, set "timeline" to the timeline ID.`,
+      `A restore may have undone that revision. To look for it in an earlier timeline, set "timeline" to one of: ${listed(undone, 10)}.`,
     others.length > 0 &&
       usable.length === 0 &&
       `The backups with cluster ID ${others.join(', ')} may belong to a different cluster with the same name. To use one, set "timeline" to that ID.`,

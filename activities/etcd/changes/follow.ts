@@ -57,7 +57,7 @@ export class WatchStalled extends ActionError {}
 
 const askEveryMs = 500
 /** How often an empty segment is stored to show that there have been no writes. */
-const idleEveryMs = 60_000
+export const idleEveryMs = 60_000
 /** etcd takes several seconds to collect the events for a million deleted keys. */
 const stalledMs = 120_000
 /**

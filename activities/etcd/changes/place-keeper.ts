@@ -3,14 +3,16 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError } from '../../common/failure.ts'
 import { encryption } from '../backup/age.ts'
-import { filesAt, type DestinationContext, type StoredFiles } from '../backup/files.ts'
-import { type BackupLocation, findBackups } from '../backup/store.ts'
+import { filesAt, type DestinationContext } from '../backup/files.ts'
+import type { BackupLocation } from '../backup/store.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { HistoryCompacted, RevisionTooLarge } from '../client/watch.ts'
-import { chainAt, listChains, listSegments, mayContinue, revisionOf } from './chain.ts'
+import { chainAt } from './chain.ts'
 import { type ChainEnd, followMember, HistoryDiffers, retryPauseMs, WatchStalled } from './follow.ts'
 import { noMark } from './piece.ts'
 import { Upkeep } from './upkeep.ts'
+import { readExportMarker } from '../backup/exported.ts'
+import { readChainEnd } from './chain-end.ts'
 
 export interface KeeperWorld {
   readonly cluster: Cluster
@@ -87,11 +89,13 @@ export class DestinationKeeper {
     const files = filesAt(context, cluster.name, this.place.host)
     const hosts = Object.values(cluster.members)
     // The destination may also hold chains from a different cluster with the same name.
-    this.end ??= await this.#readEnd(world, files, (await firstAnswering(world, hosts)).clusterId)
+    this.end ??= await readChainEnd(world, this.place, (await firstAnswering(world, hosts)).clusterId)
     const { host, clusterId, ...proof } = await firstAnswering(world, hosts)
     const { revision, askedMs } = proof
     this.isClusterDown = false
-    const isSame = this.end?.chain.clusterId === clusterId
+    // The restore of an export can keep the cluster ID. It is not a gap.
+    const exported = await readExportMarker(cluster, world.etcd.endpoint(host).keyspace(signal))
+    const isSame = this.end?.chain.clusterId === clusterId && (exported?.since ?? 0) <= this.end.last
     const behind = isSame ? revision - (this.end?.last ?? 0) : 0
     if (behind < 0) this.#broken = `The cluster has reverted to revision ${revision}.`
     if (behind > mostBehind) this.#broken = `The backup fell more than ${mostBehind} revisions behind.`
@@ -119,27 +123,6 @@ export class DestinationKeeper {
       },
       signal,
     })
-  }
-
-  /**
-   * Finds the end of the stored chain. Lists from the newest snapshot if possible, because a chain has one segment per
-   * second.
-   */
-  async #readEnd(
-    { cluster, context }: KeeperWorld,
-    files: StoredFiles,
-    clusterId: string,
-  ): Promise<ChainEnd | undefined> {
-    const chain = (await listChains(files, this.place, cluster.name)).findLast(
-      (one) => one.clusterId === clusterId,
-    )
-    if (chain === undefined) return undefined
-    const { backups } = await findBackups(context, cluster.name, [this.place])
-    const newest = backups.find(({ manifest }) => mayContinue(chain, manifest))?.manifest
-    const late = newest ? await listSegments(files, chain.directory, revisionOf(newest)) : []
-    const pieces = late.length > 0 ? late : await listSegments(files, chain.directory, 0)
-    const last = pieces.toSorted((a, b) => a.last - b.last || a.wholeMs - b.wholeMs).at(-1)
-    return last && { chain, last: last.last, wholeMs: last.wholeMs, mark: last.mark }
   }
 }
 

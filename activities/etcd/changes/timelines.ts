@@ -10,7 +10,7 @@ export const backupTimelines = defineAction({
   title: 'find the restorable times',
   doc: "Lists the timelines in a cluster's backups and the time ranges that can be restored in each. Relies on file names and does not read any snapshots.",
   effect: 'read',
-  needs: ['host'],
+  needs: ['workHost'],
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({

@@ -12,8 +12,9 @@ import { clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/etcd/layout.ts
 export async function readClusterVersion(
   layout: EtcdLayout,
   get: (url: string) => Promise<string>,
+  knowsPeerUrl = true,
 ): Promise<string | undefined> {
-  for (const url of [clientUrl(layout), peerUrl(layout)]) {
+  for (const url of knowsPeerUrl ? [clientUrl(layout), peerUrl(layout)] : [clientUrl(layout)]) {
     try {
       const version = answer.safeParse(jsonIn(await get(`${url}/version`))).data?.etcdcluster
       if (version !== undefined) return version

@@ -24,6 +24,8 @@ export function ownHostsOf(environment: Pick<Environment, 'inventory' | 'hosts'>
   let last: Inventory | undefined
   return async (name) => {
     last = await environment.inventory().catch(() => last)
-    return last && Object.hasOwn(last.hosts, name) ? environment.hosts(last).ownHost(name, last) : undefined
+    return last && Object.hasOwn(last.hosts, name) && !last.hosts[name]?.ssh.without
+      ? environment.hosts(last).ownHost(name, last)
+      : undefined
   }
 }

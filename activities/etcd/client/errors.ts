@@ -128,7 +128,7 @@ const ambiguous: ReadonlySet<EtcdErrorCode> = new Set([
 
 const sentences = {
   unreachable:
-    "The connection failed. Check that etcd is running and that the worker can reach the port or the host's SSH server.",
+    'The connection failed. Check that etcd is running and that the worker can reach its port, directly or through any SSH login in the inventory.',
   noAnswerInTime:
     'The request timed out. The network may be dropping packets, or etcd may be frozen or waiting for its peers.',
   cancelled: 'Quorate cancelled the call.',

@@ -24,3 +24,23 @@ export function withKnownNames<T extends { readonly membership?: Membership }>(a
     answer.membership ? { ...answer, membership: completed(answer.membership) } : answer,
   )
 }
+
+/**
+ * Gives members the names that their endpoints have in the inventory. k3s and RKE2 add a new suffix to the name whenever
+ * a member rejoins (k3s, `setName` in pkg/etcd/etcd.go), and a Service leads to any member.
+ */
+export function withInventoryNames<T extends { readonly member: string; readonly membership?: Membership }>(
+  answers: readonly T[],
+): T[] {
+  const renamed = ({ members, ...rest }: Membership): Membership => ({
+    ...rest,
+    members: members.map((entry) => {
+      const { member: name = entry.name } =
+        answers.find((one) => one.membership?.answeredBy === entry.id) ?? {}
+      const isTaken =
+        members.some((one) => one.name === name) || answers.some((one) => one.member === entry.name)
+      return isTaken ? entry : { ...entry, name }
+    }),
+  })
+  return answers.map((one) => (one.membership ? { ...one, membership: renamed(one.membership) } : one))
+}

@@ -107,6 +107,8 @@ export function hostOfPeer(
   cluster: Cluster,
   { peerUrls, name = '' }: Pick<EtcdMember, 'peerUrls'> & { readonly name?: string },
 ): string | undefined {
+  // The inventory of a managed cluster has no peer addresses.
+  if (cluster.managed) return Object.hasOwn(cluster.members, name) ? cluster.members[name] : undefined
   const places = peerUrls.flatMap(placeOf)
   const known = places.map((place) => hostAt(cluster, place, 'peerPort')).find((host) => host !== undefined)
   if (known !== undefined || !Object.hasOwn(cluster.members, name)) return known

@@ -89,7 +89,8 @@ function etcdCluster(
         host,
         url,
         channel: keeper ? withToken(port.channel, keeper) : port.channel,
-        clusterVersion: (options) => readClusterVersion(layout, (page) => get(host, page, options)),
+        clusterVersion: (options) =>
+          readClusterVersion(layout, (page) => get(host, page, options), !cluster.managed),
         observe,
         timeouts,
       })
@@ -101,3 +102,10 @@ function etcdCluster(
 export function hostsOf(cluster: Cluster): readonly string[] {
   return [...new Set([...Object.values(cluster.members), ...cluster.spares])]
 }
+
+/** Returns the hosts that can have files of a cluster. Of a managed cluster's, only those with a login can. */
+export const storingHosts = ({ managed }: Cluster, hosts: readonly string[]): readonly string[] =>
+  managed ? [...new Set([managed.workHost, ...hosts.filter((host) => managed.logins.includes(host))])] : hosts
+
+export const lacksLogin = ({ managed }: Cluster, host: string): boolean =>
+  managed?.logins.includes(host) === false

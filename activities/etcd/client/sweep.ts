@@ -3,7 +3,7 @@ import type { EndpointStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { EtcdError, ifAnswered, asEtcdError } from './errors.ts'
-import { withKnownNames } from './member-names.ts'
+import { withKnownNames, withInventoryNames } from './member-names.ts'
 import { defined } from '../../../dsl/util/json.ts'
 
 /** One member's responses, from the host where the member is expected. Fields are absent if there was no response. */
@@ -88,7 +88,9 @@ function sweepOnce(
         if (error instanceof EtcdError && error.silence === 'refused' && 2 * ++down > seats.length) resolve()
       })
   })
-  return Promise.all(seats.map((seat) => askSeat(seat, mostAreDown, options))).then(withKnownNames)
+  return Promise.all(seats.map((seat) => askSeat(seat, mostAreDown, options)))
+    .then(withKnownNames)
+    .then((all) => (cluster.managed ? withInventoryNames(all) : all))
 }
 
 /** Reads the statuses again, keeping the previous status of any member that does not respond. */

@@ -41,7 +41,10 @@ export function clusterEntryOf(
   const sorted = hosts.toSorted((one, other) => byName(one.name, other.name))
   const after = systemsAround(cluster, sorted)
   const systems = new Set([...after.haproxy, ...after.kubeApiserver].map(({ host }) => host))
-  const free = hosts.filter((host) => takesSpares && host.named && isFree(host) && !systems.has(host.name))
+  const by = cluster.seats.find(({ etcd }) => etcd?.inside)?.etcd?.inside?.toLowerCase()
+  const free = hosts.filter(
+    (host) => takesSpares && !by && host.named && isFree(host) && !systems.has(host.name),
+  )
   const told = [
     ...seats.map(({ seat, on }) => ({ on, layout: layoutOfMember(seat, cluster) })),
     ...free.map((host) => ({
@@ -57,6 +60,7 @@ export function clusterEntryOf(
       members: Object.fromEntries(seats.map(({ seat, on }) => [seat.member.name, on])),
       spares: free.map(({ name }) => name),
       etcd: Object.fromEntries(etcd),
+      ...(by && { managed: { by } }),
       ...(after.haproxy.length + after.kubeApiserver.length > 0 && { after }),
     },
     values: told.flatMap(({ on, layout }) => layout.map((each) => ({ where: on, ...each }))),

@@ -350,11 +350,9 @@ const forms: Readonly<Record<string, Form>> = {
       ),
     ],
     layout: {
-      service: expect.objectContaining({ manager: 'script' }),
-      config: { format: 'yaml', path: '/var/lib/rancher/k3s/server/db/etcd/config' },
       dataDir: '/var/lib/rancher/k3s/server/db/etcd',
     },
-    remarks: [/run and managed by k3s/, /etcdctl was not found/],
+    remarks: [/run and managed by k3s/],
   },
   'RKE2, whose static pod belongs to it': {
     parts: [
@@ -371,10 +369,7 @@ const forms: Readonly<Record<string, Form>> = {
       part('programs', '', '/usr/local/bin\n'),
     ],
     layout: {
-      service: expect.objectContaining({ manager: 'script' }),
-      config: { format: 'yaml', path: '/var/lib/rancher/rke2/server/db/etcd/config' },
       dataDir: '/var/lib/rancher/rke2/server/db/etcd',
-      binDir: '/usr/local/bin',
     },
     remarks: [/run and managed by RKE2/],
   },

@@ -164,7 +164,7 @@ function remarksOf({ start, process }: Laid, hasConfig: boolean, hasPrograms: bo
   ].filter((remark) => remark !== false)
 }
 
-export const noEtcdctl = {
+const noEtcdctl = {
   seen: 'etcdctl was not found on the host',
   hint: 'Backups require etcdctl. Install it on the host and set etcd.binDir to its directory.',
 }

@@ -26,6 +26,7 @@ export interface FoundCluster {
   readonly etcd: Readonly<Record<string, Values>>
   readonly tls?: Values
   readonly auth?: Values
+  readonly managed?: Values
   readonly after?: Readonly<Record<'haproxy' | 'kubeApiserver', readonly Values[]>>
 }
 
@@ -45,7 +46,9 @@ export function inventoryWith(present: Values | undefined, found: FoundInventory
 
 /** Creates an empty inventory whose defaults contain the SSH settings that all hosts share. */
 function emptyWith(hosts: readonly FoundHost[]): Values {
-  const [first, ...others] = hosts
+  const [first, ...others] = hosts.filter(
+    ({ ssh }) => ssh['transport'] !== 'none' && ssh['transport'] !== 'local',
+  )
   const shared = Object.entries(first?.ssh ?? {}).filter(
     ([key, value]) =>
       others.every(({ ssh }) => same(ssh[key], value)) && !same(defaultsOf(first?.ssh)[key], value),
@@ -92,6 +95,7 @@ function withCluster(content: Values, name: string, found: FoundCluster): Values
   const leftOut = textsOf(former['leftOut']).filter((host) => !running.has(host))
   const cluster: Values = {
     ...former,
+    ...(found.managed && { managed: { ...mapAt(former, ['managed']), ...found.managed } }),
     members: found.members,
     ...((spares.length > 0 || former['spares'] !== undefined) && { spares }),
     ...(former['leftOut'] !== undefined && { leftOut }),
@@ -103,7 +107,7 @@ function withCluster(content: Values, name: string, found: FoundCluster): Values
   )
   return withValue(laidOut, at, {
     ...mapAt(laidOut, at),
-    ...(found.tls && { tls: { ...found.tls, ...mapAt(former, ['tls']) } }),
+    ...(found.tls && { tls: found.managed ? found.tls : { ...found.tls, ...mapAt(former, ['tls']) } }),
     ...(found.auth && { auth: found.auth }),
     ...(found.after && afterWith(mapAt(former, ['after']), found.after)),
   })

@@ -25,6 +25,7 @@ import { countedMembers, whyNotAdd, whyNotPromote, whyNotRemove } from './projec
 import { isLocalOnly } from '../client/membership.ts'
 import { minorOf } from '../client/versions.ts'
 import { type EtcdHost, etcdHost, type ClusterScope } from '../host/etcd-host.ts'
+import { procedureOf } from '../../../dsl/etcd/managers.ts'
 
 /**
  * Checks that the cluster will maintain a healthy quorum without a member before that member is stopped, paused or
@@ -43,6 +44,10 @@ async function guardStop(context: ActionContext, stop: Disruption): Promise<read
   const { cluster: name, host, alone } = stop
   const target = etcdHost(stop, context)
   const { cluster } = target
+  if (cluster.managed)
+    throw new RefusedError(`${name} was not disrupted. ${procedureOf(cluster.managed.by)}`, {
+      code: 'not-available',
+    })
   const occupant = await findOccupant(target)
   if (occupant.stopped) return []
   const shared = whyShared(context.inventory, cluster, host)

@@ -13,6 +13,7 @@ import { readPeerMembership } from '../config/peer-membership.ts'
 import { isRejection, quorumOf, refusesLoginWithoutLeader } from '../inspect/serving.ts'
 import { examineSilent, type SilenceFinding } from '../inspect/silent-member.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
+import { lacksLogin } from '../client/pool.ts'
 
 type Seats = readonly MemberResponses[]
 
@@ -176,6 +177,8 @@ async function examineSeats(scope: ClusterScope, seats: Seats): Promise<QuorumVe
   )
   const waiting = findings.filter(({ waits }) => waits).map(({ host }) => host)
   const voters = told.length > 0 ? told : await votersOfPeers(scope, waiting)
+  if (cluster.managed?.loadBalanced)
+    return unasked(voters.length || size, findings[0]?.why ?? 'The member that responded has no leader.')
   const unlisted = told
     .filter((voter) => voter.name !== '' && !Object.hasOwn(cluster.members, voter.name))
     .filter((voter) => hostOfPeer(cluster, voter) === undefined)
@@ -185,7 +188,9 @@ async function examineSeats(scope: ClusterScope, seats: Seats): Promise<QuorumVe
 
 async function votersOfPeers({ context, cluster }: ClusterScope, hosts: readonly string[]) {
   const all = await Promise.all(
-    hosts.map((host) => readPeerMembership(context.host(host), layoutOn(cluster, host))),
+    hosts
+      .filter((host) => !lacksLogin(cluster, host))
+      .map((host) => readPeerMembership(context.host(host), layoutOn(cluster, host))),
   )
   return all.find((members) => members !== undefined)?.filter(({ isLearner }) => !isLearner) ?? []
 }

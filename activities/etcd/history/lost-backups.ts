@@ -27,7 +27,7 @@ export async function findLostBackups(
 ) {
   const before = await readServed(serving)
   const hasOthers = found.backups.some(({ manifest }) => manifest.clusterId !== before.clusterId)
-  const isRestored = hasOthers && (await isRestoredByRun(serving))
+  const isRestored = hasOthers && !serving.cluster.managed && (await isRestoredByRun(serving))
   const { formerIds = [] } = serving.cluster
   const expected = expectedBackups(found, before, (id) => !isRestored && !formerIds.includes(id))
   const places = serving.cluster.backup?.continuous ? chainDestinations(serving.cluster) : []

@@ -10,7 +10,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { readClusterId, readRepository, type Repository } from '../backup/repository.ts'
 import { type Backup, directoriesOf, findBackupDefect, writableDestinations } from '../backup/store.ts'
 import type { Lineage } from '../backup/timeline.ts'
-import { hostsOf } from '../client/pool.ts'
+import { hostsOf, storingHosts } from '../client/pool.ts'
 import { removeArgv } from '../../host/files/shell-functions.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
@@ -22,7 +22,7 @@ export const backupPrune = defineAction({
   title: 'remove old backups',
   doc: "Removes a cluster's old backups according to the retention policy in the inventory, separately for each destination. Verifies the newest backups until it has found `keep` valid ones, then removes all backups older than those. In a bucket, verification stops at the first valid backup, and locked objects are left in place. If `maxAge` is set, a backup is removed only if it is also older than `maxAge`. With continuous backup, the backup must also be older than the retained changes. Removes only backups that are known to belong to this cluster's lineage, and skips destinations that could not be listed completely. If the cluster has lost writes, keeps the backups from before the loss. Removes nothing if there are fewer than `keep` valid backups. Does nothing if the inventory has no `backup` section.",
   effect: 'destroy',
-  needs: ['host'],
+  needs: ['workHost'],
   unattended: true,
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
@@ -85,7 +85,7 @@ async function prunePlace(
   context: ActionContext,
   { cluster, store, place, at, found }: Pruning,
 ): Promise<Pruned> {
-  const directories = directoriesOf(place, hostsOf(cluster))
+  const directories = directoriesOf(place, storingHosts(cluster, hostsOf(cluster)))
   const all = found.backups.filter(({ host, path }) =>
     directories.some((one) => one.host === host && pathIn(one.directory, basename(path)) === path),
   )

@@ -57,7 +57,7 @@ export function memberFinding(
 export function urlFindings(cluster: Cluster, view: MemberView): readonly RuleFinding[] {
   const { name: member, host, peerHost, peerUrls, clientUrls } = view
   const layout = cluster.etcd[host]
-  if (!layout || view.id === '') return []
+  if (!layout || view.id === '' || cluster.managed) return []
   const has = (urls: readonly string[], expected: string) => ({
     member,
     host,

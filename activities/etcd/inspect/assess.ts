@@ -5,7 +5,7 @@ import type { HashVerdict } from '../client/compare-hashes.ts'
 import { hostOfPeer, nameOrId } from '../client/membership.ts'
 import { seatsOf, type MemberResponses, type Seating } from '../client/sweep.ts'
 import { minorSkew, newest, oldest } from '../client/versions.ts'
-import { explain, type RuleFinding, messageOf } from '../messages/explain.ts'
+import { explain, type RuleFinding, messageOf, found } from '../messages/explain.ts'
 import { run } from '../messages/remedies.ts'
 import { clusterFindings, dataFindings, type Judged, memberFinding, urlFindings } from './answer-rules.ts'
 import { commonView } from './common-view.ts'
@@ -43,14 +43,18 @@ export function assess(seen: MemberAnswers): Inspection {
   const differing = held ? wrongMembers(held, quorumOf(voters)) : []
   const common = commonView(seats, seen.wrong ?? differing)
   const ofData = held ? dataFindings(held, quorumOf(voters)) : []
+  const isBalanced = cluster.managed?.loadBalanced === true
   const judged = names.map((name) => {
     const seat = seats.find(({ member }) => member === name)
     const one = { name, seat, entry: entries.find((entry) => nameOrId(entry) === name), common }
-    const fault = memberFinding(one, maxLag, tolerate)
+    const isHidden = isBalanced && !seat
+    const fault = isHidden
+      ? found('member-behind-balancer', { member: name })
+      : memberFinding(one, maxLag, tolerate)
     const view = viewOf(cluster, one, fault ?? ofData[differing.indexOf(name)])
     return {
       view: { ...view, hash: held?.byMember[name] ?? '' },
-      all: [fault ?? [], urlFindings(cluster, view)].flat(),
+      all: isHidden ? [] : [fault ?? [], urlFindings(cluster, view)].flat(),
     }
   })
   const members = judged.map(({ view }) => view)
@@ -67,8 +71,8 @@ export function assess(seen: MemberAnswers): Inspection {
     split,
     clusterId: common.clusterId,
     healthy: members.every((member) => member.healthy) && common.disagreements.length === 0,
-    agree: held?.outcome === 'same',
-    comparable: held?.outcome === 'same' || held?.outcome === 'different',
+    agree: !isBalanced && held?.outcome === 'same',
+    comparable: !isBalanced && (held?.outcome === 'same' || held?.outcome === 'different'),
     differing: [...differing],
     hash: held?.outcome === 'same' ? (Object.values(held.byMember)[0] ?? '') : '',
     hashedRevision: held?.revision ?? 0,

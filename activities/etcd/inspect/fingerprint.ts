@@ -11,13 +11,17 @@ export async function readClusterSnapshot(
   context: ActionContext,
   cluster: Cluster,
 ): Promise<ClusterSnapshot> {
-  const asked = { hash: false, signal: context.signal }
+  // A member with a full database still votes.
+  const asked = { hash: false, tolerate: ['NOSPACE'], signal: context.signal } as const
   const seen = await inspectCluster(cluster, context.cluster(cluster.name), asked)
   return {
-    model: { leader: seen.leader, members: listedMembers(seen.members).map(memberModel) },
+    ...(!cluster.managed?.loadBalanced && {
+      model: { leader: seen.leader, members: listedMembers(seen.members).map(memberModel) },
+    }),
     fingerprint: {
       clusterId: seen.clusterId,
-      members: seen.members.map(memberFingerprint),
+      // Another member may respond next time.
+      members: cluster.managed?.loadBalanced ? [] : seen.members.map(memberFingerprint),
       alarms: seen.alarms.toSorted(),
       downgradeTo: seen.downgradeTo,
       inventory: inventoryHash(cluster),

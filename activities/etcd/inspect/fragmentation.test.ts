@@ -14,7 +14,7 @@ const database = (sizeMiB: number, inUseMiB: number, more: Partial<DatabaseSize>
 })
 
 test.each<[string, DatabaseSize, boolean, RegExp]>([
-  ['nothing to gain', database(500, 500), false, /^only 0 B of 500 MiB would be freed$/],
+  ['nothing to gain', database(500, 500), false, /^only 0 B of 500 MiB would be freed, /],
   ['much of a small file is little', database(60, 1), false, /^only 59 MiB of 60 MiB/],
   ['enough, and half of the file', database(240, 120), true, /^120 MiB of 240 MiB would be freed$/],
   ['enough, but a small part of the file', database(1000, 850), false, /^only 150 MiB/],

@@ -30,7 +30,7 @@ export function judgeDefragmentation(database: DatabaseSize, atLeastBytes: numbe
   if (near && gain >= atLeastBytes / 3)
     return { worth: true, why: `${freed}, and ${percent(sizeBytes, quotaBytes)} of its quota is used` }
   const worth = gain >= (share >= goodShare ? 1 : 2) * atLeastBytes
-  return { worth, why: worth ? freed : `only ${freed}` }
+  return { worth, why: worth ? freed : `only ${freed}, too little to be worth a pause (see atLeast)` }
 }
 
 export function reclaimableBytes({

@@ -10,6 +10,7 @@ import { type ProcessFault, findProcessFault } from './process-state.ts'
 import { queryIfReachable, findHostsThatReach } from './reached-by.ts'
 import { etcdPorts, type ClusterScope } from '../host/etcd-host.ts'
 import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
+import { lacksLogin } from '../client/pool.ts'
 
 /** The hosts' observations of a member that does not return its status to Quorate. */
 export interface SilenceFinding {
@@ -41,6 +42,7 @@ export async function examineSilent(
   const { member, host } = seat
   if (!Object.hasOwn(context.inventory.hosts, host))
     return { state: 'unseen', why: `${member} is not on any host in the inventory.` }
+  if (lacksLogin(cluster, host)) return { state: 'unseen', why: `${member} does not respond to the worker.` }
   const layout = layoutOn(cluster, host)
   const asked = queryIfReachable(context, host, () => lookFromOwnHost(context.host(host), layout))
   // Start querying the other hosts before an unresponsive host times out, so that the timeouts do not add up.

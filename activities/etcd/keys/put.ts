@@ -54,7 +54,7 @@ export const keysPut = defineAction({
   name: 'keys.put',
   title: 'restore the keys',
   doc: 'Writes the keys staged by keys.stage to the running cluster, up to 100 per transaction. Skips any key that a client has written since keys.stage ran. Values are never written to the audit log.',
-  needs: ['api', 'host'],
+  needs: ['api', 'workHost'],
   ...shared,
   run: (asked, context) =>
     writeStagedKeys(context, asked, ({ key, value, present }, now) =>
@@ -66,7 +66,7 @@ export const keysUndo = defineAction({
   name: 'keys.undo',
   title: 'undo the key restore',
   doc: 'Undoes keys.put: deletes the keys that did not exist before and resets the others to their previous values. Skips any key that does not have the restored value.',
-  needs: ['api', 'host'],
+  needs: ['api', 'workHost'],
   ...shared,
   run: (asked, context) =>
     writeStagedKeys(context, asked, ({ key, value, present }, now) => {
@@ -102,7 +102,7 @@ export const keysDiscard = defineAction({
   title: 'remove the staged keys',
   doc: 'Removes the files that keys.stage wrote on a host in this run.',
   effect: 'change',
-  needs: ['host'],
+  needs: ['workHost'],
   subject: ['host'],
   input: z.strictObject({ host: z.string().describe('The host') }),
   output: z.strictObject({ removed: z.boolean().describe('Always true') }),

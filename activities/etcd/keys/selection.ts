@@ -29,11 +29,19 @@ export interface KeySelection {
 /** The default of the API server's `--etcd-prefix`. */
 const registry = '/registry/'
 
+/**
+ * k3s and RKE2 do not start with the bootstrap key of a former token, and an old export marker would misplace the data
+ * in its history. Source: k3s, `getBootstrapKeyFromStorage` in pkg/cluster/storage.go; `AddressKey` and
+ * `learnerProgressKey` in pkg/etcd/etcd.go.
+ */
+const internalKey = /^(\/bootstrap\/[\da-f]{12}|(k3s|rke2)\/(apiaddresses|etcd\/.*)|quorate\/export)$/
+
 type Selecting = Readonly<Record<keyof typeof selectionInputs, string>>
 
 export const oneSelection: Precondition<Selecting> = {
   name: 'one-selection',
-  requires: 'Exactly one of key, prefix or namespace is specified.',
+  requires:
+    'Exactly one of key, prefix or namespace is specified. The key is not an internal one of k3s, RKE2 or Quorate.',
   inputs: ['key', 'prefix', 'namespace'],
   check: unlessRefused(async (asked: Selecting) => selectionOf(asked)),
 }
@@ -44,6 +52,11 @@ export function selectionOf({ key, prefix, namespace }: Selecting): KeySelection
     throw new RefusedError('Specify exactly one of key, prefix or namespace.', {
       precondition: 'one-selection',
     })
+  if (internalKey.test(key))
+    throw new RefusedError(
+      'That key is internal to k3s, RKE2 or Quorate, and is never restored on its own.',
+      { precondition: 'one-selection' },
+    )
   const bytes = Buffer.from(key || prefix || `${registry}namespaces/${namespace}`)
   if (key !== '')
     return { text: `the key ${JSON.stringify(key)}`, range: { key: bytes }, has: (one) => one.equals(bytes) }
@@ -51,7 +64,7 @@ export function selectionOf({ key, prefix, namespace }: Selecting): KeySelection
     return {
       text: `the prefix ${JSON.stringify(prefix)}`,
       range: rangeOf(bytes),
-      has: (one) => one.subarray(0, bytes.length).equals(bytes),
+      has: (one) => one.subarray(0, bytes.length).equals(bytes) && !internalKey.test(one.toString('latin1')),
     }
   return {
     text: `the namespace ${namespace}`,

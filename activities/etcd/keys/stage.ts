@@ -45,7 +45,7 @@ export const keysStage = defineAction({
   title: 'stage the old keys',
   doc: `Reads keys at the restore point, compares them with the current keys, and writes those to be restored to a file in a host's work directory. To read from a backup, starts a temporary etcd on that host. Skips keys with a lease. Limited to ${mostKeys} keys and ${bytesText(maxKeyBytes)}. Deletes staged files older than ${keptDays} days. Does not change the cluster.`,
   effect: 'change',
-  needs: ['api', 'host'],
+  needs: ['api', 'workHost'],
   subject: ['cluster'],
   input,
   output: z.strictObject({

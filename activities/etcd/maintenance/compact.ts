@@ -60,9 +60,7 @@ export const compact = defineAction({
       'specify either "revision" or "keep"',
     ),
   output: z.strictObject({
-    revision: z
-      .int()
-      .describe('The oldest revision that is still readable; 0 if there was nothing to compact'),
+    revision: z.int().describe('No earlier revision is readable; 0 if there was nothing to compact'),
     newest: z.int().describe('The latest revision before the compaction'),
     compacted: z.boolean().describe('False if the cluster was already compacted to this revision'),
     pending: z.array(z.string()).describe('Members that did not respond; they compact when they come back'),

@@ -15,20 +15,32 @@ import { layoutOn } from '../client/look-up.ts'
 import { readDisk } from '../../host/inspect/disk.ts'
 import { longestMs, reclaimableBytes } from '../inspect/fragmentation.ts'
 import { freedText } from './sentences.ts'
+import { lacksLogin } from '../client/pool.ts'
 
 /**
  * The size of `db.tmp.*` counts as free space, because that file is the copy written by a defragmentation in progress.
  * Source: etcd 3.5 to 3.7, `defrag` in backend/backend.go.
  */
-const roomForCopy: Precondition<{ readonly cluster: string; readonly member: string }> = {
+const roomForCopy: Precondition<{
+  readonly cluster: string
+  readonly member: string
+  readonly acknowledgeDiskSpace: boolean
+}> = {
   name: 'room-to-defragment',
-  requires: "The member's disk has enough free space for a second copy of its database.",
-  inputs: ['cluster', 'member'],
+  requires:
+    "The member's disk has enough free space for a second copy of its database. Without SSH, an operator must acknowledge that.",
+  inputs: ['cluster', 'member', 'acknowledgeDiskSpace'],
   establishedBy: ['etcd.restore'],
   onAnyHost: true,
-  check: async ({ cluster: name, member }, context) => {
+  check: async ({ cluster: name, member, acknowledgeDiskSpace }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const host = hostOfMember(cluster, member)
+    if (lacksLogin(cluster, host))
+      return acknowledgeDiskSpace
+        ? yes
+        : unknown(
+            `The free disk space of ${member} is not available without SSH. Check it, then set acknowledgeDiskSpace.`,
+          )
     const { dataDir } = layoutOn(cluster, host)
     const argv = ['sh', '-c', 'cd "$1" && wc -c db db.tmp.*', 'sizes', `${dataDir}/member/snap`]
     const [{ freeBytes }, { stdout }] = await Promise.all([
@@ -59,13 +71,19 @@ export const defragment = defineAction({
   title: 'defragment the database',
   doc: 'Defragments the database of a member, which releases the disk space used by compacted and deleted keys. The member does not serve requests during defragmentation, which cannot be interrupted. After a timeout, the action does not resend the request: it waits until the member is serving again and compares the database sizes. If the member is already being defragmented, waits for that to finish first. Does nothing if there is no space to reclaim. Refuses to run if another member is unhealthy, if an alarm other than NOSPACE is active, or if the disk has no space for a second copy of the database.',
   effect: 'disrupt',
-  needs: ['api', 'host'],
+  needs: ['api', 'members'],
   unattended: true,
   names: { member: 'member' },
   subject: ['member', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     member: z.string().describe('The member'),
+    acknowledgeDiskSpace: z
+      .boolean()
+      .default(false)
+      .describe(
+        'Confirms that the disk has space for a second copy of the database. Ignored if the host has SSH',
+      ),
     outage: z
       .boolean()
       .default(false)

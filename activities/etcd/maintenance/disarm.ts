@@ -50,7 +50,7 @@ export const alarmDisarm = defineAction({
   title: 'disarm resolved alarms',
   doc: 'Disarms NOSPACE if no database is near its quota, so that the cluster accepts writes again. Disarms CORRUPT only for a member that has been removed, and only if all remaining members have the same keys. Refuses to run while the corrupted member is still in the cluster, because it must be replaced. Waits until every reachable member reports the alarms as disarmed.',
   effect: 'change',
-  needs: ['api'],
+  needs: ['api', 'members'],
   unattended: true,
   names: { member: 'member' },
   subject: ['cluster'],

@@ -10,6 +10,7 @@ import type { MemberView } from '../inspect/inspection.ts'
 import { readMetrics } from '../inspect/metrics.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
 import { estimatePauseMs, judgePauses, type LiveLeases, type PauseEvidence } from './judge-pause.ts'
+import { lacksLogin } from '../client/pool.ts'
 
 const mostLeases = 1000
 
@@ -18,7 +19,7 @@ export const maintenanceEstimate = defineAction({
   title: 'estimate the pause of each member',
   doc: `Estimates how long defragmentation would make each member unavailable, by timing a hash of its database. Warns if that exceeds the shortest TTL among the ${mostLeases} leases that expire first, or if the leases cannot be read. Changes nothing.`,
   effect: 'read',
-  needs: ['api', 'host'],
+  needs: ['api', 'members'],
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({
@@ -30,11 +31,14 @@ export const maintenanceEstimate = defineAction({
         }),
       )
       .describe('All members'),
+    unmeasured: z
+      .array(z.string())
+      .describe('The members whose free disk space is not available without SSH'),
     forecast: consequenceList.describe('The estimates, their method and any warning. A plan shows them'),
   }),
   example: { cluster: 'demo' },
   // Runbook tests can omit this action.
-  complete: (given) => ({ members: [], forecast: [], ...given }),
+  complete: (given) => ({ members: [], unmeasured: [], forecast: [], ...given }),
   timeoutMs: 30 * 60_000,
   run: async ({ cluster: name }, context) => {
     const scope = { context, cluster: clusterNamed(context.inventory, name) }
@@ -49,7 +53,8 @@ export const maintenanceEstimate = defineAction({
     const leases: LiveLeases = leader
       ? await readLeases(context.cluster(name).endpoint(leader.host).keyspace(context.signal))
       : { is: 'unknown', why: 'No leader responded.' }
-    return { members, forecast: judgePauses(members, leases) }
+    const unmeasured = seen.members.flatMap((view) => (lacksLogin(scope.cluster, view.host) ? view.name : []))
+    return { members, unmeasured, forecast: judgePauses(members, leases) }
   },
 })
 

@@ -18,7 +18,7 @@ export const maintenancePlan = defineAction({
   title: 'estimate reclaimable space',
   doc: 'Reports the database size, unused space and quota of each member, and whether defragmenting it is worth the pause. Lists the followers first and the leader last. Also reports alarms and gives advice on quotas. Changes nothing.',
   effect: 'read',
-  needs: ['api', 'host'],
+  needs: ['api', 'members'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: text.describe('The cluster'),

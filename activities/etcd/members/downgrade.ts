@@ -25,7 +25,7 @@ export const downgrade = defineAction({
   title: 'prepare the cluster for a downgrade',
   doc: "Prepares a downgrade by one minor version (enable), cancels it (cancel), or checks that etcd would allow it (validate). After enable, every member converts its data to the lower version within seconds. Wait for each member's storageVersion to change before you replace its binary. If a request times out, the action queries the members for the result. Does nothing if the downgrade is already enabled or cancelled.",
   effect: 'change',
-  needs: ['api'],
+  needs: ['api', 'process'],
   subject: ['action', 'cluster'],
   input,
   output: z.strictObject({

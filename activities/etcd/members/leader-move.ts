@@ -17,7 +17,7 @@ export const leaderMove = defineAction({
   title: 'transfer leadership',
   doc: 'Transfers leadership from a member to the healthy voting member with the least lag, and waits until all members see the new leader. Does nothing if that member is not the leader.',
   effect: 'change',
-  needs: ['api'],
+  needs: ['api', 'members'],
   unattended: true,
   names: { from: 'member' },
   subject: ['from', 'cluster'],

@@ -74,7 +74,7 @@ export const memberWithdraw = defineAction({
   title: 'withdraw an added member',
   doc: 'Undoes etcd.member.add: removes the member with this ID if it is a learner or has never started. Refuses to remove a voting member that has started. Does nothing if it was already removed.',
   effect: 'change',
-  needs: ['api'],
+  needs: ['api', 'process'],
   subject: ['id', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),

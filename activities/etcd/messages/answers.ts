@@ -24,6 +24,10 @@ export const ofAnswers = {
     ({ member }: Member & { id: string }) =>
       `${member} is a member of the cluster but is not in the inventory.`,
   ),
+  'member-behind-balancer': message(
+    'The reason why the state of a member is unknown if the cluster has only a load-balanced address.',
+    ({ member }: Member) => `${member} cannot be queried through the load-balanced address.`,
+  ),
   'member-not-in-membership': message(
     'A member in the inventory is not in the member list of the cluster.',
     ({ member, membership }: Member & { membership: string }) =>

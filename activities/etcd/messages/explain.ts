@@ -9,6 +9,7 @@ import { type Proposal, remedyText } from './remedies.ts'
 import { ofSpace, ofVersions } from './upkeep.ts'
 import { type Finding, type FindingRemedy, manualRemedy, runRemedy } from '../../engine/action/finding.ts'
 import { ofApplications } from './applications.ts'
+import { ofManaged } from './managed.ts'
 
 /** All finding codes, grouped by their heading in the docs. Never rename a code. */
 export const groups = {
@@ -22,6 +23,7 @@ export const groups = {
   'Versions and size': ofVersions,
   'Member responses': ofAnswers,
   Inventory: ofInventory,
+  'Managed clusters': ofManaged,
 }
 
 const messages = {
@@ -35,6 +37,7 @@ const messages = {
   ...ofVersions,
   ...ofAnswers,
   ...ofInventory,
+  ...ofManaged,
 }
 
 export type FindingCode = keyof typeof messages

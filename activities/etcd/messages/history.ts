@@ -14,19 +14,25 @@ type LostWrites = {
   readonly aside: readonly string[]
   readonly restorable: boolean
   readonly overtaken: boolean
+  readonly managedBy?: string | undefined
 }
 
 export const ofHistory = {
+  'backup-lags': message(
+    'The cluster is serving, but its continuous backup is more than a minute behind, or has not started.',
+    ({ destination, until }: Record<'destination' | 'until', string>) =>
+      `The continuous backup in ${destination} ${until ? `is only complete up to ${until}` : 'has no changes from this cluster'}. Check that a worker is running and can write there. Its log has the reason.`,
+  ),
   'writes-lost': message(
     'The cluster serves an older or different history than it is known to have had, and no recorded restore explains that.',
-    ({ cluster, served, newer, unmounted, unseen, aside, restorable, overtaken }: LostWrites) =>
+    ({ cluster, served, newer, unmounted, unseen, aside, restorable, overtaken, managedBy }: LostWrites) =>
       sentences(
         `${cluster} has lost committed writes, for example because members started empty or from old data. It serves ${served}, which does not continue ${newer.join(' or ')}.`,
         unmounted.length > 0
           ? `The data disk is not mounted on ${list(unmounted)}, and may have all of those writes. Mount it once etcd is stopped.`
           : !restorable &&
               aside.length === 0 &&
-              'No copy of those writes was found. If you have one, pass it to etcd-restore-over.',
+              `No copy of those writes was found. If you have one, ${managedBy ? 'restore it with the managing program' : 'pass it to etcd-restore-over'}.`,
         unseen.length > 0 &&
           `The data on ${list(unseen)} cannot be reached, and may be the newest. Stop the cluster before that host boots, so that it cannot be overwritten. Then inspect again, also if the host is gone for good.`,
         aside.length > 0 &&

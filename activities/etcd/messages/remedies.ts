@@ -39,6 +39,8 @@ const clauses = {
     'use kubernetes-restore, which shows what would be lost and asks before it replaces any data',
   'etcd-restore-over':
     'restore the data with etcd-restore-over, which asks first and backs up what is being served',
+  'etcd-export-snapshot':
+    'choose a time before the loss from `quorate backups`, and pass it with its timeline to etcd-export-snapshot, which prints the commands that restore it',
   'etcd-force-stop': 'back up and stop the cluster with etcd-force-stop',
   'etcd-accept-loss': 'otherwise, record the loss with etcd-accept-loss',
   'etcd-readdress': 'update the addresses with etcd-readdress',

@@ -20,7 +20,7 @@ type Full = {
 }
 
 const manually =
-  'Do that manually, because etcd-reconfigure does not run during an alarm. If the failure tolerance is 0, each restart also interrupts reads.'
+  'Do that manually, because no runbook changes settings during an alarm. If the failure tolerance is 0, each restart also interrupts reads.'
 
 export const ofSpace = {
   'database-full': message(
@@ -59,7 +59,7 @@ export const ofSpace = {
   'quota-exceeds-disk': message(
     'A disk would fill up before the database reaches its quota.',
     ({ host, member, freeBytes, growthBytes }: Growth) =>
-      `${host} has ${bytesText(freeBytes)} free, and the database of ${member} can grow by ${bytesText(growthBytes)} before it reaches its quota. The disk would fill up first, and etcd would exit. Free up disk space, or lower quota-backend-bytes with etcd-reconfigure.`,
+      `${host} has ${bytesText(freeBytes)} free, and the database of ${member} can grow by ${bytesText(growthBytes)} before it reaches its quota. The disk would fill up first, and etcd would exit. Free up disk space, or lower quota-backend-bytes.`,
   ),
 }
 

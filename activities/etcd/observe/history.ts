@@ -123,7 +123,7 @@ async function whileServing(
   const log = own && (etcd.split || copies.some((one) => one.lost)) ? await readLog(serving, own) : undefined
   const partsAt = suspects.find((one) => one.log?.mayHaveWrites)?.log?.partsAt ?? 0
   const keys = latestKeys(log?.entries.filter(({ index }) => index >= partsAt) ?? [])
-  const where = { host: serving.name, path: serving.layout.dataDir }
+  const where = { host: serving.name, path: own?.path ?? serving.layout.dataDir }
   return { timeline, copies, served: copyOf(served, { ...where, at, keys, place: 'same' }) }
 }
 

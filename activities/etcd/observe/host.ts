@@ -27,6 +27,8 @@ import { type LeftoverPlaces, readLeftovers } from '../leftovers/read.ts'
 import { ownDirectory } from '../backup/store.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
+import { lacksLogin } from '../client/pool.ts'
+import { failureOf } from '../client/errors.ts'
 
 type Facts = Partial<ObservedHost>
 
@@ -41,17 +43,31 @@ export async function observeHost(target: EtcdHost, details: boolean, setup = fa
   const asked = asksEtcd
     ? attempt(() => context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }))
     : undefined
+  if (lacksLogin(cluster, name)) {
+    const status = await asked
+    return {
+      ...blank,
+      at: new Date().toISOString(),
+      path: '',
+      noLogin: true,
+      why: 'not available without SSH',
+      ...(status && 'value' in status && { status: status.value }),
+    }
+  }
   const settings = readSettings(host, layout)
   const checks: Readonly<Record<string, () => Promise<Facts>>> = {
-    service: () => readService(host, layout),
-    log: async () => ({ lastStart: await readLastStart(host, layout.service) }),
+    service: () => (cluster.managed ? askIfRunning(target) : readService(host, layout)),
+    ...(!cluster.managed && {
+      log: async () => ({ lastStart: await readLastStart(host, layout.service) }),
+      version: async () => ({ version: await readNextVersion(target) }),
+    }),
     data: () => readData(host, layout),
-    version: async () => ({ version: await readNextVersion(target) }),
     disk: () => readDisks(host, layout),
     settings: async () => readConfiguration(target, await settings),
-    ...(setup && {
-      setup: async () => ({ setup: await readSetup(target, await settings.catch(() => undefined)) }),
-    }),
+    ...(setup &&
+      !cluster.managed && {
+        setup: async () => ({ setup: await readSetup(target, await settings.catch(() => undefined)) }),
+      }),
     ...(details
       ? {
           database: async () => ({
@@ -92,6 +108,14 @@ async function readService(host: RemoteHost, layout: EtcdLayout): Promise<Facts>
   if (state === 'down' || (!serviceManager(layout.service).fenced && service !== 'stopped'))
     return { service }
   return { service, fenced: state === 'up', fenceDamaged: state === 'damaged', fencedBy: run, fencedAt: at }
+}
+
+/** Asks etcd itself, because it keeps running when RKE2's unit is stopped. Source: rancher/rke2#963. */
+async function askIfRunning({ name, cluster, context }: EtcdHost): Promise<Facts> {
+  const failure = await failureOf(
+    context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }),
+  )
+  return { service: !failure ? 'running' : failure.silence === 'refused' ? 'stopped' : 'unknown' }
 }
 
 async function readData(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {

@@ -22,7 +22,7 @@ export async function observeMembers(scope: ClusterScope, hash: boolean): Promis
     const at = new Date().toISOString()
     const etcd = assess({ ...answers, observedAt: at })
     const unknown = etcd.members
-      .filter(({ serves }) => serves === 'unknown')
+      .filter(({ serves, reason }) => serves === 'unknown' && reason !== 'member-behind-balancer')
       .map(({ name }) => `Could not determine whether ${name} is serving.`)
     const slow = answers.seats.flatMap(({ member, retried, answerMs }) =>
       retried && answerMs ? { member, answerMs } : [],

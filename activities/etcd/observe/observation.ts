@@ -10,6 +10,7 @@ import { exitCauseNames } from '../managers/known-exits.ts'
 import type { ClusterHistory } from '../history/copy.ts'
 import type { WalSegment } from '../host/wal-end.ts'
 import type { ObservedPatroni } from './patroni.ts'
+import type { ManagedEtcd } from '../../../dsl/etcd/managed.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -62,6 +63,7 @@ export const hostSeen = z.strictObject({
     .boolean()
     .describe('True if the cluster continued without this host because the host was unreachable'),
   reachable: z.boolean().describe('True if it is reachable over SSH'),
+  noLogin: z.literal(true).optional().describe('Present if the inventory has no SSH login for it'),
   why: text.describe('Why it is unreachable; "" if it is reachable'),
   service: z
     .enum(['running', 'restarting', 'stopped', 'unknown'])
@@ -282,6 +284,10 @@ export interface Observation {
   readonly readdressed: readonly Readonly<Record<'host' | 'former' | 'address', string>>[]
   readonly running: readonly Running[]
   readonly patroni?: ObservedPatroni
+  /** Set if another program manages the cluster. `problem` says why the work host cannot do its work, or is "". */
+  readonly managed?: ManagedEtcd & { readonly problem: string }
+  /** The destinations whose continuous backup is behind. */
+  readonly lagging?: readonly Readonly<Record<'destination' | 'until', string>>[]
   /** Added by `withHistory`. */
   readonly history?: ClusterHistory
   /** The entries of `unknown` that may hide a copy with other writes. */

@@ -19,6 +19,7 @@ import { examineRunning } from './running.ts'
 import { examineSpare } from './spare.ts'
 import { etcdHost, type ClusterScope } from '../host/etcd-host.ts'
 import { observePatroni } from './patroni.ts'
+import { observeManaged } from './managed.ts'
 
 /** Optional parts of an observation, beyond the facts needed to decide on a recovery. */
 export interface Parts {
@@ -39,6 +40,7 @@ export interface Parts {
  */
 export async function observe(context: ActionContext, cluster: Cluster, parts: Parts): Promise<Observation> {
   const scope = { context, cluster }
+  if (cluster.managed) return observeManaged(scope, cluster.managed, parts.hash)
   const first = await observeOnce(scope, parts)
   if (first.quorum.lost === 'no') return first
   if (await awaitRestarts(scope, first.hosts)) return observeOnce(scope, parts)

@@ -8,6 +8,7 @@ import { clusterIdOf, type TimelineRecord, timelineFile, timelineRecord } from '
 import { readDataDirectories } from '../host/data-directories.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 import { durableFunctions } from '../../host/files/shell-functions.ts'
+import { readClusterId } from '../backup/repository.ts'
 
 /** The point at which a new timeline branches off from its parent. */
 export const branchPoint = z.strictObject({
@@ -28,7 +29,7 @@ export const timelineBegin = defineAction({
   title: 'record the new timeline',
   doc: 'Records which timeline a restored cluster replaces and where its data branched off. The information is stored on the hosts of the cluster. Call this action before the members start. The next backup copies this information to the backup destinations. If this action is skipped, all earlier backups are treated as belonging to a different cluster.',
   effect: 'change',
-  needs: ['api', 'host'],
+  needs: ['api', 'workHost'],
   subject: ['cluster'],
   input: z.strictObject({
     ...where,
@@ -56,8 +57,10 @@ export const timelineBegin = defineAction({
       return (await host.job(jobKey(context), { argv, stdin }, { signal: context.signal })).stdout
     }
     const [first = '', ...others] = hosts
-    const { remote, layout } = etcdHost({ cluster, host: first }, context)
-    const { clusterId } = (await readDataDirectories(remote, layout)).inPlace?.identity ?? {}
+    const { remote, layout, cluster: entry } = etcdHost({ cluster, host: first }, context)
+    const clusterId = entry.managed
+      ? await readClusterId(context, entry)
+      : (await readDataDirectories(remote, layout)).inPlace?.identity?.clusterId
     if (!clusterId) throw new ActionError(`There is no restored data in ${layout.dataDir} on ${first}.`)
     const beganMs = Date.now()
     const id = clusterId === clusterIdOf(branch.replaces) ? `${clusterId}-${beganMs}` : clusterId
@@ -91,7 +94,7 @@ export const timelineCancel = defineAction({
   title: 'remove the new timeline file',
   doc: 'Undoes the timeline.begin step of this run. Use it for a restored cluster that has never served requests.',
   effect: 'change',
-  needs: ['host'],
+  needs: ['workHost'],
   subject: ['cluster'],
   input: z.strictObject(where),
   output: z.strictObject({ removed: z.boolean().describe('Always true') }),

@@ -13,16 +13,18 @@ import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
 import { findBackups, backupLocations } from '../backup/store.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import { sha256Of } from '../backup/files.ts'
-import { etcdHost } from '../host/etcd-host.ts'
+import { etcdHost, type EtcdHost } from '../host/etcd-host.ts'
 import { countOf } from '../../../dsl/util/text.ts'
 import { needsBesides } from './needs.ts'
+import { openToken, tokenFits, tokenDecryptable } from '../backup/server-token.ts'
+import { withScratchEtcd } from './scratch.ts'
 
 export const backupDrill = defineAction({
   name: 'backup.drill',
   title: 'test a backup by restoring it',
-  doc: "Restores a decrypted backup to a temporary directory on a host and starts a temporary single-member etcd from it on loopback. Compares the revision, key count and key hash with the backup's manifest, and a sample of keys with the running cluster. Removes the restored data afterwards. Does not change the cluster.",
+  doc: "Restores a decrypted backup to a temporary directory on a host and starts a temporary single-member etcd from it on loopback. Compares the revision, key count and key hash with the backup's manifest, and a sample of keys with the running cluster. Checks that a saved server token matches the data. Removes the restored data afterwards. Does not change the cluster.",
   effect: 'change',
-  needs: ['host'],
+  needs: ['workHost'],
   unattended: true,
   subject: ['host', 'cluster'],
   input: z.strictObject({
@@ -51,7 +53,7 @@ export const backupDrill = defineAction({
   example: { cluster: 'demo', host: 'host-4', path: '/var/lib/quorate/restore/demo.db', sha256: '9f86d081…' },
   complete: (given) => ({ needs: [], ...given }),
   timeoutMs: 2 * 60 * 60_000,
-  preconditions: [loginReadable, programsInstalled, drillPossible],
+  preconditions: [loginReadable, tokenDecryptable, programsInstalled, drillPossible],
   run: async ({ cluster: name, host: hostName, path, sha256, sample }, context) => {
     const place = etcdHost({ cluster: name, host: hostName }, context)
     const { cluster, remote: host } = place
@@ -77,13 +79,29 @@ export const backupDrill = defineAction({
     const manifest = backups.find((each) => each.manifest.sha256 === sha256)?.manifest
     const judged = judgeAgainstManifest(restored, file.revision, manifest)
     const live = await compareWithCluster(context, name, restored.revision, sampledKeys(lines))
-    const problems = [...judged.problems, ...live.problems]
+    const problems = [...judged.problems, ...live.problems, ...(await checkToken(place, path, manifest))]
     const notCompared = [...judged.notCompared, ...live.notCompared]
     const { revision, keys, kvHash, version } = restored
     const data = { revision, keys, kvHash, version, needs: needsBesides(manifest, place) }
     return { ok: problems.length === 0, problems, notCompared, sampled: live.sampled, ...data }
   },
 })
+
+async function checkToken(
+  { cluster, context, name: host }: EtcdHost,
+  path: string,
+  manifest?: BackupManifest,
+) {
+  if (!manifest?.token)
+    return manifest && cluster.managed?.saveToken
+      ? ['The backup lacks the server token. Run etcd-backup, which saves it or says why it cannot.']
+      : []
+  const token = await openToken(cluster, manifest.token)
+  const fits = await withScratchEtcd(context, { cluster, host, path }, ({ endpoint }) =>
+    tokenFits(token, endpoint.keyspace(context.signal)),
+  )
+  return fits ? [] : ['The saved server token does not match the snapshot.']
+}
 
 type DataFacts = Pick<BackupManifest, 'revision' | 'keys' | 'kvHash' | 'compactRevision'>
 

@@ -2,19 +2,27 @@ import { problemsOf } from '../../common/problems.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import { isTlsPath } from '../config/model-settings.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
+import { managingPrograms } from '../../../dsl/etcd/managers.ts'
 
 /** Lists what a restore onto newly installed hosts needs besides a backup. */
 export function needsBesides(
   manifest: BackupManifest | undefined,
   { cluster, layout }: Pick<EtcdHost, 'cluster' | 'layout'>,
 ): string[] {
+  const { managed } = cluster
   const { format, path } = layout.config
   const settings = Object.entries(manifest?.config?.settings ?? {})
   const files = new Set(settings.flatMap(([flag, value]) => (isTlsPath(flag) ? value : [])))
   const isWritten = manifest?.config !== undefined && (format === 'environment' || format === 'yaml')
   return problemsOf(
-    `The inventory, and SSH access to hosts with etcd${manifest ? ` ${manifest.version}` : ''}, its user and its service.`,
-    !isWritten && `${path} on at least one host, because this backup cannot recreate it.`,
+    managed
+      ? 'The inventory, and the configuration of the managing program.'
+      : `The inventory, and SSH access to hosts with etcd${manifest ? ` ${manifest.version}` : ''}, its user and its service.`,
+    !!managed &&
+      !!managingPrograms[managed.by].serverDirectory &&
+      !manifest?.token &&
+      'The server token, which managed.saveToken adds to backups.',
+    !isWritten && !managed && `${path} on at least one host, because this backup cannot recreate it.`,
     files.size > 0 &&
       `Certificates and keys for each host, which no backup contains: ${[...files].join(', ')}.`,
     manifest?.config?.settings['auth-token']?.startsWith('jwt') === true &&

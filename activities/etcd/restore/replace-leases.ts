@@ -87,7 +87,7 @@ export const leasesReplace = defineAction({
   title: "replace the snapshot's leases",
   doc: "Makes a snapshot safe for clients that use locks. A temporary etcd moves the leased keys to new leases, which no client can renew, and puts each Patroni cluster on hold until patroni.resume. The result replaces the run's copies of the snapshot. A snapshot without leases or Patroni's keys is left as it is. Does not change the cluster.",
   effect: 'change',
-  needs: ['host'],
+  needs: ['workHost'],
   ...shared,
   input,
   example: {
@@ -133,7 +133,7 @@ const noteOn = (host: string, context: ActionContext) =>
   `${editedDirectory(context.host(host), context)}.sent`
 
 /** The least TTL of a new lease at the first and the second try. `leases.end` corrects it. */
-const [shortSeconds, longSeconds] = [60, 3600]
+export const [shortSeconds, longSeconds] = [60, 3600]
 
 /** Returns undefined if a new lease expired before the data was saved. */
 function edit(asked: Input, context: ActionContext, leastSeconds: number): Promise<Replaced | undefined> {
@@ -150,7 +150,11 @@ function edit(asked: Input, context: ActionContext, leastSeconds: number): Promi
   })
 }
 
-async function readData({ endpoint, startedMs }: ScratchEtcd, context: ActionContext, revision: number) {
+export async function readData(
+  { endpoint, startedMs }: ScratchEtcd,
+  context: ActionContext,
+  revision: number,
+) {
   context.progress({ text: 'finding the leased keys' })
   // etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
   const [keyspace, first] = [endpoint.keyspace(context.signal), Math.max(1, revision)]
@@ -162,7 +166,7 @@ async function readData({ endpoint, startedMs }: ScratchEtcd, context: ActionCon
 /** A database that has grown by more than this is defragmented, so that it still fits its quota. */
 const mostGrowthBytes = 8 * 2 ** 20
 
-async function replaceIn(
+export async function replaceIn(
   scratch: ScratchEtcd,
   context: ActionContext,
   data: Awaited<ReturnType<typeof readData>>,

@@ -8,6 +8,7 @@
 #   result     the file for a snapshot of the changed data
 #   client     for a data directory: the member's client URL
 #   log        for a data directory: the separate WAL directory, or ""
+#   bump       for a snapshot: the amount to add to the revision, or ""
 # Input, after the login credentials: the line `save` takes that snapshot. End of input stops etcd.
 # Output: `ready URL [DIRECTORY OF crt AND key]`, and after `save` the lines of `verify_snapshot`.
 
@@ -15,7 +16,7 @@
 . ../../host/files/even-functions.sh
 . ../backup/snapshot-functions.sh
 
-snapshot=$1 work=$2 name=$3 result=$4 throwaway_advertise=${5:-} log=${6:-}
+snapshot=$1 work=$2 name=$3 result=$4 throwaway_advertise=${5:-} log=${6:-} bump=${7:-}
 
 throwaway_clean() { remove_entry "$work"; }
 throwaway_begin
@@ -32,7 +33,7 @@ if [ -n "$throwaway_advertise" ]; then
 fi
 if [ -x "$bin/etcdutl" ]; then program=$bin/etcdutl; else program=$bin/etcdctl; fi
 (run_evenly "$work/data/member/snap/db" 0 env ETCDCTL_API=3 "$program" snapshot restore "$snapshot" \
-  --data-dir "$work/data" --name "$name" \
+  --data-dir "$work/data" --name "$name" ${bump:+--bump-revision "$bump" --mark-compacted} \
   --initial-cluster "$name=http://127.0.0.1:1" --initial-advertise-peer-urls http://127.0.0.1:1 \
   --initial-cluster-token "quorate-scratch-$$") >&2 </dev/null || fail 'the snapshot could not be restored'
 throwaway_start "$work/data" "$name" --max-request-bytes 16000000

@@ -44,6 +44,8 @@ export interface ScratchRequest {
   /** Path of an unpacked snapshot on that host, or the data directory of a stopped single-member cluster. */
   readonly path: string
   readonly result?: string
+  /** Raises the revision of a snapshot, and marks all earlier revisions as compacted. */
+  readonly bump?: number
 }
 
 export const scratchLimitMs = 4 * 60 * 60_000
@@ -51,7 +53,7 @@ export const scratchLimitMs = 4 * 60 * 60_000
 /** Starts etcd on a host's loopback and connects over SSH. etcd stops when the call, connection or worker ends. */
 export async function withScratchEtcd<Result>(
   context: ActionContext,
-  { cluster, host: name, path, result = '' }: ScratchRequest,
+  { cluster, host: name, path, result = '', bump }: ScratchRequest,
   use: (scratch: ScratchEtcd) => Promise<Result>,
 ): Promise<Result> {
   const [host, layout, startedMs] = [context.host(name), layoutOn(cluster, name), Date.now()]
@@ -59,7 +61,7 @@ export async function withScratchEtcd<Result>(
   const work = `${receivedDirectory(host, context)}.scratch/${randomBytes(6).toString('hex')}`
   // The resulting snapshot must list a member of the cluster.
   const member = memberOn(cluster, name) ?? Object.keys(cluster.members)[0] ?? ''
-  const own = path === layout.dataDir ? [clientUrl(layout), layout.walDir ?? ''] : []
+  const own = path === layout.dataDir ? [clientUrl(layout), layout.walDir ?? ''] : ['', '']
   const words = [
     layout.binDir,
     `${work}.pid`,
@@ -69,6 +71,7 @@ export async function withScratchEtcd<Result>(
     member,
     result,
     ...own,
+    String(bump ?? ''),
   ]
   const input = new PassThrough()
   input.write(`${await readLogin(cluster)}\n`)

@@ -100,7 +100,7 @@ export const snapshotDistribute = defineAction({
   title: 'send the snapshot to the hosts',
   doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. The worker decrypts and unpacks the snapshot in transit. The format (age, gzip, zlib, zip or zstd) is detected from the content. The maximum unpacked size is 32 GiB. If the snapshot has a manifest, the copies must match the manifest. A retry skips hosts that already have the snapshot. A later step of the same run with the same inputs reuses the copies.',
   effect: 'change',
-  needs: ['host'],
+  needs: ['workHost'],
   unattended: true,
   names: { host: 'location', to: 'host' },
   subject: ['cluster'],
@@ -258,7 +258,7 @@ export const snapshotDiscard = defineAction({
   title: 'remove the copies of the snapshot',
   doc: 'Removes the copies that snapshot.distribute created in this run, and the data that etcd.restore.stage staged from them. The original snapshot is not removed, unless survivor.try took it and `survivor` is set.',
   effect: 'change',
-  needs: ['host'],
+  needs: ['workHost'],
   unattended: true,
   subject: ['cluster'],
   input: z.strictObject({
@@ -274,9 +274,9 @@ export const snapshotDiscard = defineAction({
   }),
   example: { cluster: 'demo', hosts: ['host-1', 'host-2'] },
   run: async ({ cluster, hosts, survivor }, context) => {
-    const { etcd } = clusterNamed(context.inventory, cluster)
+    const { etcd, managed } = clusterNamed(context.inventory, cluster)
     const removed = hosts.map(async (name) => {
-      const layout = Object.hasOwn(etcd, name) ? etcd[name] : undefined
+      const layout = !managed && Object.hasOwn(etcd, name) ? etcd[name] : undefined
       const host = context.host(name)
       await discard(host, context, layout, survivor ? [survivorSnapshot(host, cluster, context)] : [])
       for (const directory of [receivedDirectory, editedDirectory])

@@ -44,7 +44,7 @@ export const snapshotVerify = defineAction({
   title: 'verify the snapshot',
   doc: "Checks a snapshot file on a host. The embedded SHA-256 must be correct, and etcdutl (etcdctl before 3.5) must be able to read the file. The snapshot must list a member of this cluster, and the host's etcd must be new enough for the data. An older etcd either fails to start with newer data or, before 3.6, starts and corrupts the data.",
   effect: 'read',
-  needs: ['host'],
+  needs: ['workHost'],
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to restore'),
@@ -95,7 +95,7 @@ export const snapshotFits = defineAction({
   title: 'check that etcd can run the snapshot',
   doc: "Checks that a host's etcd is new enough for a snapshot that snapshot.verify has read on another host.",
   effect: 'read',
-  needs: ['host'],
+  needs: ['workHost'],
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to restore'),
@@ -125,6 +125,7 @@ async function checkVersion(
  * service or container runs.
  */
 async function readOldestVersion(host: EtcdHost): Promise<string> {
+  if (host.cluster.managed) return readInstalledVersion(host)
   return oldest((await Promise.all([readNextVersion(host), readInstalledVersion(host)])).filter(Boolean))
 }
 
@@ -154,7 +155,8 @@ export function whyTooOld(where: string, etcdVersion: string, storageVersion: st
 }
 
 function whyForeign(where: string, cluster: Cluster, members: readonly string[]): string {
-  if (members.some((member) => Object.hasOwn(cluster.members, member))) return ''
+  // A managing program may rename members.
+  if (cluster.managed || members.some((member) => Object.hasOwn(cluster.members, member))) return ''
   const named = members.length === 0 ? 'no members' : members.join(', ')
   return `${where} belongs to a different cluster: it lists ${named} and does not match any member of ${cluster.name}. If only the names have changed, set otherNames in etcd-restore-snapshot.`
 }

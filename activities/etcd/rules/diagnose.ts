@@ -2,7 +2,7 @@ import { judgeSetup } from './inventory.ts'
 import { explain, type RuleFinding, found, upkeep, type FindingContext } from '../messages/explain.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
-import { judgeHistory } from './history.ts'
+import { judgeHistory, judgeBackupLag } from './history.ts'
 import { judgeDisks, judgeHosts, judgeLeftovers, judgeNextStart } from './hosts.ts'
 import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
@@ -14,9 +14,11 @@ import { hasEnded } from './standing.ts'
 import { judgeSize, judgeVersions } from './versions.ts'
 import { type Finding, manualRemedy } from '../../engine/action/finding.ts'
 import { judgePatroni } from './patroni.ts'
+import { diagnoseManaged } from './managed.ts'
 
 /** Applies all rules to an observation. Returns the findings in the order in which they should be handled. */
 export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine']): readonly Finding[] {
+  if (seen.managed) return diagnoseManaged(seen, seen.managed, findingContextOf(seen))
   const rules = seen.quorum.lost === 'no' ? withQuorum : withoutQuorum
   const others = seen.etcd.split ? [judgeSplit(seen)] : rules(seen)
   const loss = seen.quorum.lost === 'no' ? judgeHistory(seen) : undefined
@@ -53,6 +55,7 @@ function withQuorum(seen: Observation): readonly RuleFinding[] {
     ...judgeHosts(seen),
     ...judgeSpace(seen),
     ...judgePatroni(seen),
+    ...judgeBackupLag(seen),
     ...judgeVersions(seen),
     ...judgeSize(seen),
     ...judgeLeftovers(seen),

@@ -1,5 +1,5 @@
 import { copyText, lostCopies, type PlacedCopy, movedAside } from '../history/copy.ts'
-import { found, type RuleFinding } from '../messages/explain.ts'
+import { found, type RuleFinding, upkeep } from '../messages/explain.ts'
 import { afterRepair, run, type RunProposal } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 import { confirming } from './replacement.ts'
@@ -16,6 +16,9 @@ export const restoreOver = ({ hosts }: Observation, inputs: RunProposal['inputs'
   discards: 'writes',
 })
 
+export const judgeBackupLag = ({ lagging = [] }: Observation): readonly RuleFinding[] =>
+  lagging.map((one) => upkeep(found('backup-lags', one)))
+
 /** Diagnoses a cluster that is serving, but has lost committed writes. */
 export function judgeHistory(seen: Observation): RuleFinding | undefined {
   const { cluster, history, hosts } = seen
@@ -28,7 +31,8 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
     .map(({ host }) => host)
   const restorable = copies.length > 0
   const overtaken = restorable && unmounted.length === 0 && copies.every((one) => one.overtaken)
-  const served = copyText({ ...history.served, at: '' })
+  // The data directory of a managed cluster may be unknown.
+  const served = copyText({ ...history.served, at: '', ...(seen.managed && { kind: 'member' }) })
   const aside = movedAside(history).map(copyText)
   const evidence = {
     aside,
@@ -40,6 +44,12 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
     restorable,
     overtaken,
   }
+  if (seen.managed)
+    return found(
+      'writes-lost',
+      { ...evidence, unseen: [], aside: [], managedBy: seen.managed.by },
+      restorable ? { runbook: 'etcd-export-snapshot' } : { ...run('etcd-accept-loss'), discards: 'writes' },
+    )
   if (unmounted.length + unseen.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
   if (!restorable && aside.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
   if (copies.every(({ superseded }) => superseded))

@@ -20,7 +20,12 @@ const coded = (code: InventoryCode, about: Pick<ObservedHost, 'host' | 'member'>
 /** Returns all differences between the inventory and the hosts. */
 export const judgeInventory = (seen: Observation): readonly InventoryFinding[] => [
   ...coded('inventory-certificate', { host: '', member: '' }, seen.certificates.map(ofExpiry)),
-  ...seen.hosts.flatMap((host) => [...judgeState(seen, host), ...judgeSetup(seen, host)]),
+  ...seen.hosts.flatMap((host) =>
+    host.noLogin ? [] : [...judgeState(seen, host), ...judgeSetup(seen, host)],
+  ),
+  ...coded('inventory-host-differs', { host: seen.managed?.workHost ?? '', member: '' }, [
+    !!seen.managed?.problem && ['a usable work host', seen.managed.problem],
+  ]),
 ]
 
 /** Returns the differences on a host that no other rule reports. */

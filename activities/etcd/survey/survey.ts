@@ -16,6 +16,8 @@ import { clusterHistory, noHistory } from '../history/copy.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
 import { withHistory } from '../observe/history.ts'
 import { adviceFields, adviceOf, noStep } from '../../engine/action/advice.ts'
+import { withExportedTimeline } from '../backup/exported.ts'
+import { findLagging } from '../changes/chain-end.ts'
 
 const text = z.string()
 
@@ -24,6 +26,7 @@ export const surveyed = z.strictObject({
   summary: text.describe('One-line summary of the cluster'),
   warnings: z.array(text).describe('Risks found in the inventory, such as backups stored only on members'),
   ...adviceFields,
+  workHost: z.string().describe('The work host of a managed cluster; "" for other clusters'),
   history: clusterHistory.describe('The place of each copy of the data in the history of the cluster'),
   moves: z.array(move).describe('Moves that were interrupted'),
   setAside: z
@@ -53,7 +56,7 @@ export const survey = defineAction({
   title: 'inspect all members and hosts',
   doc: "Examines a cluster and returns findings with remedies. Checks every member as etcd.inspect does, and checks every host over SSH: service, data, disk, clock, certificates, installed version, peer port connectivity, and anything that would prevent the next start. Reads etcd's log to determine why a member exited, and finds leftovers from interrupted runs. Compares the served data with the members' logs, the backups and the last inspection to find lost writes. Works even if members or hosts are down or quorum is lost, and reports any checks that could not be completed. Changes nothing.",
   effect: 'read',
-  needs: ['api', 'host'],
+  needs: ['api'],
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster to inspect'),
@@ -73,7 +76,14 @@ export const survey = defineAction({
   output: surveyed,
   example: { cluster: 'demo' },
   timeoutMs: 15 * 60_000,
-  complete: (given) => ({ warnings: [], findings: [], history: noHistory, next: noStep, ...given }),
+  complete: (given) => ({
+    workHost: '',
+    warnings: [],
+    findings: [],
+    history: noHistory,
+    next: noStep,
+    ...given,
+  }),
   run: async ({ cluster: name, hash, plan, inventory: setup }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const seen = await observeWithHistory({ cluster, context: askingEachHostOnce(context) }, { hash, setup })
@@ -81,14 +91,25 @@ export const survey = defineAction({
     const findings = plan ? await planRemedies(found, name, context) : found
     const closed = seen.running.flatMap((each) => each.closed || [])
     return {
-      ...adviceOf(seen, findings),
+      ...adviceOf(
+        cluster.managed?.loadBalanced
+          ? { ...seen, verdict: `${name} has quorum, but only one member can be checked.` }
+          : seen,
+        findings,
+      ),
       summary: summaryOf(seen),
+      workHost: cluster.managed?.workHost ?? '',
       warnings: backupWarnings(cluster),
       findings: [...findings],
       history: seen.history ?? noHistory,
       moves: [...seen.moves],
       setAside: seen.quorum.lost === 'no' ? [] : setAsideByRestore(seen.hosts),
-      unknown: [...seen.unknown],
+      unknown: [
+        ...seen.unknown,
+        ...seen.etcd.members.flatMap(({ reason, why }) =>
+          reason === 'member-behind-balancer' ? `${why}.` : [],
+        ),
+      ],
       memberLines: memberLines(seen),
       hostLines: hostLines(seen),
       networkLines: networkLines(seen),
@@ -117,11 +138,20 @@ export async function observeWithHistory(
     attempt(() => withinTime({ ms: listingMs, signal: context.signal }, list, late)),
   ])
   const found: Backups =
-    'value' in listed ? listed.value : { backups: [], timelines: [], silent: [], unknown: [] }
+    'value' in listed
+      ? await withExportedTimeline(scope, listed.value)
+      : { backups: [], timelines: [], silent: [], unknown: [] }
   // Unreachable hosts have findings of their own.
   const silent = found.silent.filter(
     (name) => !seen.hosts.some(({ host, reachable }) => host === name && !reachable),
   )
   const unread = 'why' in listed ? [listed.why] : silent.length > 0 ? found.unknown : []
-  return withHistory(scope, { ...seen, unknown: [...seen.unknown, ...unread] }, found, parts.hash)
+  const isServing = 'value' in listed && seen.etcd.quorumLives === 'yes'
+  const { lagging = [], unknown = [] } = isServing ? await findLagging(scope, found, seen.etcd.clusterId) : {}
+  return withHistory(
+    scope,
+    { ...seen, lagging, unknown: [...seen.unknown, ...unread, ...unknown] },
+    found,
+    parts.hash,
+  )
 }

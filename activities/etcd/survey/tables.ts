@@ -6,13 +6,14 @@ import type { ObservedHost, Observation } from '../observe/observation.ts'
 import { countOf, alignedLines } from '../../../dsl/util/text.ts'
 import { lostCopies } from '../history/copy.ts'
 import { unknownLag } from '../../../dsl/inventory/member-status.ts'
+import { managedAccess } from '../../../dsl/etcd/managed.ts'
 
 /** Returns the hosts whose members serve existing connections but do not accept new ones. */
 const closedHosts = (running: Observation['running']): readonly string[] =>
   running.filter(({ closed }) => closed !== '').map(({ host }) => host)
 
 /** Summarizes the cluster in one line. */
-export function summaryOf({ hosts, cluster, etcd, quorum, running, history }: Observation): string {
+export function summaryOf({ hosts, cluster, etcd, quorum, running, history, managed }: Observation): string {
   const closed = closedHosts(running)
   if (etcd.split) return `${cluster}: MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
   const healthy = etcd.members.filter((one) => one.healthy && !closed.includes(one.host)).length
@@ -24,8 +25,9 @@ export function summaryOf({ hosts, cluster, etcd, quorum, running, history }: Ob
   const on = host !== etcd.leader && hosts.some((one) => one.host === etcd.leader) ? ` (on ${host})` : ''
   const nobody = quorum.lost === 'yes' ? 'no leader' : 'leader unknown'
   const leads = etcd.leader === '' ? nobody : `leader ${etcd.leader}${on} (term ${etcd.raftTerm})`
-  const margin =
-    etcd.margin < 0
+  const margin = managed?.loadBalanced
+    ? 'failure tolerance unknown'
+    : etcd.margin < 0
       ? `too few known to be healthy for a quorum of ${etcd.quorum}`
       : `failure tolerance ${etcd.margin}`
   const more = { yes: 'quorum lost', unknown: 'quorum unknown', no: margin }[quorum.lost]
@@ -84,17 +86,22 @@ function stateText({ isLeader, isLearner, healthy, reachable, serves, stray }: M
 }
 
 /** Formats the host table as lines of text. */
-export function hostLines({ hosts }: Observation): string[] {
+export function hostLines({ hosts, managed }: Observation): string[] {
+  if (hosts.every(({ noLogin }) => noLogin))
+    return ['Not available without SSH: free disk space, clocks and member certificates.']
   const head = ['host', 'member', 'SSH', 'etcd', 'installed', 'disk free', 'clock', 'certificates']
   const unreachable = hosts.filter(({ reachable }) => !reachable)
   return [
-    ...table(head, hosts.map(hostRow)),
+    ...table(
+      head,
+      hosts.map((host) => hostRow(managed ? { ...host, version: '-' } : host)),
+    ),
     ...unreachable.map(({ host, why }) => `${host} over SSH: ${why}`),
   ]
 }
 
 function hostRow(host: ObservedHost): string[] {
-  if (!host.reachable) return [host.host, partOf(host), 'NO', '?', '?', '?', '?', '?']
+  if (!host.reachable) return [host.host, partOf(host), host.noLogin ? '-' : 'NO', '?', '?', '?', '?', '?']
   const etcd = [serviceText(host), host.version || 'none']
   return [host.host, partOf(host), 'yes', ...etcd, diskText(host), clockText(host), certificateText(host)]
 }
@@ -127,7 +134,8 @@ function certificateText({ member, certificates }: ObservedHost): string {
 }
 
 /** Formats the peer port connectivity table as lines of text. */
-export function networkLines({ ways }: Observation): string[] {
+export function networkLines({ ways, managed }: Observation): string[] {
+  if (managed) return [managedAccess(managed).lacks?.members ?? 'Not available for a managed cluster.']
   if (ways.length === 0) return ['Connectivity could not be checked from any host.']
   const targets = [...new Set(ways.map(({ to }) => to))]
   const sources = [...new Set(ways.map(({ from }) => from))]

@@ -1,10 +1,11 @@
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
-import { InputError } from '../../common/failure.ts'
+import { ActionError, InputError } from '../../common/failure.ts'
 import { hostNamed } from '../../common/look-up.ts'
 import { Connection } from './connection.ts'
 import { type ConnectSettings, connectSettingsOf } from './login.ts'
 import { logInWithOpenSsh } from './openssh-login.ts'
 import { logInWithSsh2 } from './ssh2-login.ts'
+import { logInLocally } from './local-login.ts'
 
 /** Shares one connection per host. Opens it on first use and reopens it if it drops. */
 export class ConnectionPool {
@@ -72,6 +73,8 @@ export class ConnectionPool {
   }
 
   async #connect(host: Host): Promise<Connection> {
+    if (host.ssh.without === 'local') return new Connection(host, logInLocally(), async () => logInLocally())
+    if (host.ssh.without) throw new ActionError(`There is no login on ${host.name} ("transport: none").`)
     refuseLoop(this.#inventory.hosts, host)
     const { via: bastion, openssh } = host.ssh
     const via = bastion === undefined || openssh ? undefined : await this.connection(bastion)

@@ -5,6 +5,7 @@ import { typed } from './quote.ts'
 /** Returns `etcd-1 (root@10.0.0.11:22)` or `etcd-1 (ssh db1)`, for messages. */
 export function describeHost(host: Host): string {
   const { name, address, ssh } = host
+  if (ssh.without) return ssh.without === 'local' ? `${name} (the worker's machine)` : name
   return ssh.openssh
     ? `${name} (ssh ${destinationOf(host)})`
     : `${name} (${ssh.user}@${bracketed(address)}:${ssh.port})`

@@ -46,7 +46,7 @@ describeOnHosts('etcd-maintenance', () => {
       const { outputs } = await (await maintain({ compact: false, backup: false })).result()
       expect(outputs).toMatchObject({ freedBytes: 0, freed: [], wasFull: false, backup: '', advice: [] })
       expect(outputs['left']).toEqual(
-        [1, 2, 3].map(() => expect.stringMatching(/^etcd-\d: only .* would be freed$/)),
+        [1, 2, 3].map(() => expect.stringMatching(/^etcd-\d: only .* would be freed, /)),
       )
       expect(await hostsFootprint(world)).toEqual(before)
     })

@@ -1,0 +1,62 @@
+import { join } from 'node:path/posix'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { attempt } from '../../common/failure.ts'
+import type { Keyspace } from '../client/keyspace.ts'
+import { type ClusterScope, etcdHost } from '../host/etcd-host.ts'
+import { decryption, encryption } from './age.ts'
+import { hostFiles, readWhole, sha256Of } from './files.ts'
+import { answerOf } from '../../common/answer-of.ts'
+import { yes } from '../../common/answer.ts'
+import { clusterNamed } from '../../common/look-up.ts'
+import type { Precondition } from '../../engine/action/action.ts'
+
+/** k3s and RKE2 keep their CA keys in etcd, encrypted with the server token. A restore on new servers needs it. */
+
+const mostTokenBytes = 1024
+
+/**
+ * Checks a token against the data. A token is `K10HASH::USER:PASSWORD` or only the password, whose hash names the key.
+ * Source: k3s, `normalizeToken` in pkg/cluster/storage.go, and `storageKey` in pkg/cluster/encrypt.go.
+ */
+export async function tokenFits(token: Buffer, keyspace: Pick<Keyspace, 'get'>): Promise<boolean> {
+  const password = token
+    .toString()
+    .trim()
+    .replace(/^K10[^:]*::[^:]*:/, '')
+  return (await keyspace.get(Buffer.from(`/bootstrap/${sha256Of(password).slice(0, 12)}`), 0)) !== undefined
+}
+
+/** Returns the encrypted token, if the inventory asks for it. After a rotation, some servers still have the old one. */
+export async function sealToken({ cluster, context }: ClusterScope, first: string, live: Keyspace) {
+  const [{ managed }, encrypt] = [cluster, encryption(cluster)]
+  if (!managed?.saveToken || !encrypt) return { problems: [] }
+  const reasons: string[] = []
+  for (const host of managed.logins.toSorted((a, b) => Number(b === first) - Number(a === first))) {
+    const { remote, layout } = etcdHost({ cluster, host }, context)
+    const path = join(layout.dataDir, '../../token')
+    const read = await attempt(async () => {
+      const token = await readWhole(hostFiles(remote, context.signal), path, mostTokenBytes)
+      return (await tokenFits(token, live)) ? buffer(encrypt(Readable.from([token]))) : undefined
+    })
+    if ('value' in read && read.value) return { token: read.value.toString('base64'), problems: [] }
+    reasons.push('why' in read ? read.why : `${path} on ${host} does not match the data.`)
+  }
+  return { problems: [`The backup lacks the server token. ${reasons.join(' ')}`] }
+}
+
+export const tokenDecryptable: Precondition<{ readonly cluster: string }> = {
+  name: 'snapshot-decryptable',
+  requires: 'If backups include the server token, the inventory specifies an age identity file.',
+  inputs: ['cluster'],
+  check: async ({ cluster: name }, { inventory }) => {
+    const cluster = clusterNamed(inventory, name)
+    return cluster.managed?.saveToken ? answerOf(() => decryption(cluster, 'The server token')) : yes
+  },
+}
+
+export async function openToken(cluster: Cluster, sealed: string): Promise<Buffer> {
+  const decrypt = await decryption(cluster, 'The server token')
+  return buffer(decrypt(Readable.from([Buffer.from(sealed, 'base64')])))
+}
