@@ -7,11 +7,12 @@ import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { waitForResult } from '../dsl/util/temporal-result.ts'
 import type { StartRequest } from './start-run.ts'
+import { defined } from '../dsl/util/json.ts'
 
 const planWorkflow: PlanWorkflow = 'quoratePlan'
 const planTimeoutMs = 15 * 60_000
 
-export type PlanOptions = Pick<StartRequest, 'runbook' | 'inputs' | 'cluster' | 'by'>
+export type PlanOptions = Pick<StartRequest, 'runbook' | 'inputs' | 'cluster' | 'by' | 'reason' | 'via'>
 
 /**
  * Has a worker create a plan, because only workers can reach the hosts, and waits for the result. Throws `Rejected` for
@@ -25,12 +26,16 @@ export async function planRun(connection: TemporalConnection, options: PlanOptio
 /** Starts creating a plan without waiting for the result. */
 export async function startPlan(
   connection: TemporalConnection,
-  { runbook, inputs, cluster, by }: PlanOptions,
+  { runbook, inputs, cluster, by, reason, via }: PlanOptions,
 ) {
   await requireWorker(connection)
   const request: PlanRequest = { runbook, inputs }
   const id = newRunId(`plan-${runbook}`, cluster)
-  const memo: RunMemo = { by, ...proofOf(connection, { id, kind: 'plan', runbook, inputs, by }) }
+  const memo: RunMemo = {
+    by,
+    ...defined({ reason, via }),
+    ...proofOf(connection, { id, kind: 'plan', runbook, inputs, by }),
+  }
   return connection.ask(() =>
     connection.client.workflow.start<(request: PlanRequest) => Promise<Plan>>(planWorkflow, {
       taskQueue: connection.taskQueue,

@@ -17,6 +17,8 @@ export interface StartRequest {
   /** Waits in the queue while another run holds the cluster's lock. */
   readonly wait?: boolean | undefined
   readonly reason?: string | undefined
+  /** Set if the client is an AI assistant. */
+  readonly via?: 'assistant' | undefined
   /** Measures the cluster's availability during the run. The default comes from the inventory. */
   readonly probe?: boolean | undefined
   /** Reports the state of the members during the run. */

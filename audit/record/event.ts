@@ -117,6 +117,8 @@ export interface RunBegan {
   readonly by: string
   readonly signer?: string
   readonly reason?: string
+  /** Set if the client is an AI assistant. */
+  readonly via?: 'assistant'
   readonly cluster?: string
   readonly lock?: {
     readonly name?: string

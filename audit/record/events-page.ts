@@ -73,6 +73,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       by: 'the user who started the run',
       signer,
       reason: 'the reason given',
+      via: '`assistant` if the request came through `quorate mcp`',
       recovers: '`true` if the runbook is allowed to recover a cluster',
       alerts:
         'for an incident, the alerts that triggered it: `name`, `instance`, `summary`, and `firedMs` and `receivedMs` in milliseconds since the Unix epoch',

@@ -30,6 +30,7 @@ export interface RunStart {
   readonly program: string
   readonly at: string
   readonly reason?: string | undefined
+  readonly via?: 'assistant' | undefined
 }
 
 /** Returns the content of the blob that `run.began` references. */
@@ -37,7 +38,7 @@ export function programText({ program }: Pick<LoadedRun, 'program'>): Uint8Array
   return Buffer.from(canonicalText(program), 'utf8')
 }
 
-export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewEvent {
+export function runBegan({ whose, loaded, program, at, reason, via }: RunStart): NewEvent {
   const { inputs, inventory, hash, by, signer, policy, alerts } = loaded
   const { name: runbook, title } = loaded.program
   const cluster = clusterOf(loaded)
@@ -52,7 +53,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
       program,
       inputs,
       by,
-      ...defined({ inventory, signer, reason: reason || undefined, cluster, alerts }),
+      ...defined({ inventory, signer, reason: reason || undefined, via, cluster, alerts }),
       ...(loaded.lock && { lock }),
       ...(policy !== undefined && { policy: asJson(policy) }),
       ...(loaded.recovers && { recovers: true }),

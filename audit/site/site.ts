@@ -150,7 +150,7 @@ const failurePage = (error: unknown): Page =>
 export type MaySee = (kind: RunKind) => boolean
 
 /** Restricts the store to the runs that the user is allowed to see. Every page looks up its runs through `runs`. */
-async function visiblePart(store: Archive, maySee: MaySee): Promise<Archive> {
+export async function visiblePart(store: Archive, maySee: MaySee): Promise<Archive> {
   const all = await store.runKinds()
   const among = all.filter(maySee)
   return { ...store, runs: (query) => store.runs({ ...query, among: query?.among?.filter(maySee) ?? among }) }

@@ -33,6 +33,7 @@ import { worker } from './worker.ts'
 import { serve } from './serve.ts'
 import { cliPlugins } from '../plugins.ts'
 import { installCommands } from './install.ts'
+import { mcp } from './mcp.ts'
 
 /** All commands, in the order that `quorate help all` lists them. */
 export const commands: readonly ResolvedCommand[] = [
@@ -63,6 +64,7 @@ export const commands: readonly ResolvedCommand[] = [
   ...policyCommands,
   ...chatopsCommands,
   alerts,
+  withInventoryCheck(mcp),
   ...auditCommands.map((command) => orLocal('lists', command)),
   orLocal('continues', cancel),
   ...Object.values(cliPlugins).flatMap((plugin) => plugin.commands ?? []),

@@ -67,7 +67,7 @@ the given directories. Only previously generated pages are overwritten.`,
 }
 
 /** Maps manual page names to their files. */
-function manualPages(): ReadonlyMap<string, string> {
+export function manualPages(): ReadonlyMap<string, string> {
   const directory = join(packageRoot(), 'docs')
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) =>
     name.endsWith('.md'),
@@ -76,12 +76,13 @@ function manualPages(): ReadonlyMap<string, string> {
   return new Map(named.map(([name, path]) => [name, join(directory, path)]))
 }
 
-/** Alternative page names: `index`, and the names that pages had in earlier versions. */
+/** Alternative page names: `index`, a page outside the manual, and the names that pages had in earlier versions. */
 const aliases = {
   index: 'README.md',
   operate: 'README.md',
   guide: 'tutorials/lab.md',
   record: 'how-to/audit.md',
+  SECURITY: '../SECURITY.md',
 }
 
 const linkTo = (file: string, out: string): string => relative(resolve(out, 'runbooks'), resolve(file))

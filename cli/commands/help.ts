@@ -90,7 +90,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   'Look back': ['audit', 'backups'],
   Write: ['new', 'lint', 'test', 'actions', 'schema'],
   'Set up': ['inventory', 'install', 'worker', 'doctor', 'policy', 'key'],
-  Connect: ['chatops', 'alerts'],
+  Connect: ['chatops', 'alerts', 'mcp'],
   Help: ['docs', 'help', 'version', 'completion'],
 }
 

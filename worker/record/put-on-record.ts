@@ -19,12 +19,12 @@ export async function recordEvidence(
  */
 export async function recordBeginning(
   { loaded, events }: Admission,
-  { run, reason }: Pick<LoadRequest, 'run' | 'reason'>,
+  { run, reason, via }: Pick<LoadRequest, 'run' | 'reason' | 'via'>,
   { environment: { record }, authority: { ledger } }: WorkerParts,
 ): Promise<LoadedRun> {
   try {
     const program = await record.putBlob(programText(loaded))
-    const began = runBegan({ whose: run, loaded, program, at: new Date().toISOString(), reason })
+    const began = runBegan({ whose: run, loaded, program, at: new Date().toISOString(), reason, via })
     await record.append([began, ...events])
     if (events.length > 0) ledger.remember(run.key, [began, ...events], loaded.program)
   } catch (error) {

@@ -81,8 +81,8 @@ async function planned(
 ): Promise<{ readonly plan: Plan; readonly loaded: LoadedRun }> {
   const { runbook, inputs: given = {} } = checked(takeOptions(request).inputs)
   const { workflowId: id, firstExecutionRunId: key } = workflowInfo()
-  const { by, proof } = memoOf()
-  const asked = { runbook, inputs: given, run: { id, key }, ...defined({ by, proof }) }
+  const { by, reason, via, proof } = memoOf()
+  const asked = { runbook, inputs: given, run: { id, key }, ...defined({ by, reason, via, proof }) }
   const loaded = await activities['quorate.load'](asked)
   const { program, inputs, inventory, hash, heartbeatTimeoutMs, lock, refusal } = loaded
   const madeMs = Date.now()
@@ -127,6 +127,7 @@ async function planned(
   const [sight, own, durations, marks] = await looking
 
   const warnings = present([
+    via && `An AI assistant (${loaded.by}) proposed this plan. Check its inputs.`,
     ...(made.warnings ?? []),
     ...(loaded.warnings ?? []),
     ...requirementWarnings(loaded),
