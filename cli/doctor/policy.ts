@@ -53,7 +53,10 @@ export function checkPolicy(
         ),
     ...unmatchedTerms(policy, inventory, runbooks).map(({ message, permitsMore }) =>
       permitsMore
-        ? problem(`${message} The rule does not protect what it appears to.`, 'Fix or remove that term.')
+        ? problem(
+            `${message} The rule may therefore allow more than you intended.`,
+            'Fix or remove that term.',
+          )
         : warning(message, 'Fix or remove that term.'),
     ),
     policy !== undefined &&

@@ -103,7 +103,7 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
   const yaml = readCached(text)
   if (!yaml.ok) return complainBroken(compiler, name, node, yaml.problems)
   if (quorumIn(yaml.value.root) === 'lost' && compiler.quorum === 'kept') {
-    const message = `"${name}" is for clusters that have lost quorum, but this runbook is not.`
+    const message = `"${name}" recovers from lost quorum, so only another recovery runbook can call it.`
     const hint = 'Add "quorum: lost" at the top of this runbook.'
     return complain(compiler, node.range, { code: 'CALL', message, hint })
   }

@@ -26,7 +26,7 @@ function harmOfStep(
   const fields = recordOf(render(template, values))
   const harm = harmIn({ ...fields, cluster: cluster ?? '' })
   if (harm === undefined)
-    throw new StepFailure('failed', `${JSON.stringify(fields['kind'])} is not a valid kind of harm`)
+    throw new StepFailure('failed', `${JSON.stringify(fields['kind'])} is not a valid value for covers.harm`)
   return harm
 }
 
@@ -50,7 +50,8 @@ export function isSettled({ ports, memory, locked }: Run, step: Step, { scope }:
     const kind = step.whenRequired ? render(step.whenRequired, scope.values()) : ''
     if (kind !== '') {
       const harm = harmIn({ cluster: locked ?? '', kind })
-      if (!harm) throw new StepFailure('failed', `${JSON.stringify(kind)} is not a valid kind of harm`)
+      if (!harm)
+        throw new StepFailure('failed', `${JSON.stringify(kind)} is not a valid value for covers.harm`)
       return !isRequired(harm.kind, ports.policy?.requirements) || isApproved(harm) === true
     }
     if (!isApproved(harmOfStep(step, locked, scope.values()))) return false

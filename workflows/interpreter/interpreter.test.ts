@@ -111,7 +111,7 @@ describe('the way forward', () => {
     const subject = program('assert', [uses('a', 'do'), assert('b', 'inputs.n == 2', 'n is ${{ inputs.n }}')])
     const { world } = await play(subject, { decide: () => 'abort' }, { n: 1 })
     expect(world.waits[0]?.offers).not.toContain('retry')
-    expect(world.waits[0]?.withheld.retry).toMatch(/same results/)
+    expect(world.waits[0]?.withheld.retry).toMatch(/same way/)
   })
 
   test('a step whose `if` is false is not called', async () => {
