@@ -68,6 +68,7 @@ const rows: readonly Row[] = [
   ['etcd-put-back-data', () => ({})],
   ['etcd-resume-patroni', () => ({ scope: 'nowhere' })],
   ['etcd-accept-loss', () => ({})],
+  ['etcd-export-snapshot', () => ({})],
   ['etcd-restore-over', () => ({})],
   ['etcd-start-members', () => ({ members: ['etcd-9'] })],
   ['etcd-bootstrap', () => ({})],

@@ -45,7 +45,10 @@ function quorate(key: string, cluster = 'prod', dataDir = '/var/lib/etcd', known
   const members = Object.fromEntries(names.map((name) => [name, name]))
   const etcd = Object.fromEntries(names.map((name) => [name, { dataDir, service: {} }]))
   const environment = {
-    inventory: async () => ({ clusters: { [cluster]: { name: cluster, members, spares: [], etcd } } }),
+    inventory: async () => ({
+      hosts: {},
+      clusters: { [cluster]: { name: cluster, members, spares: [], etcd } },
+    }),
     hosts: () => ({ host }),
   } as unknown as Environment
   const worker = () => {
