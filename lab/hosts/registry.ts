@@ -1,10 +1,11 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { controlGroup } from './cgroups.ts'
 import { labNames } from './names.ts'
 import { removeNetwork, takenNumbers } from './network.ts'
 import { type HostsLabRecord, readRecord } from './record.ts'
-import { isAlive } from '../lock.ts'
+import { isAlive, tryLock } from '../lock.ts'
 
 /**
  * Claims a free lab number, which identifies the lab's network, bridge and control groups on this machine. First cleans
@@ -12,7 +13,6 @@ import { isAlive } from '../lock.ts'
  */
 export async function claimNumber(): Promise<number> {
   await sweepDeadLabs()
-  mkdirSync(REGISTRY, { recursive: true, mode: 0o755 })
   const taken = await takenNumbers()
   for (let number = FIRST_NUMBER; number <= LAST_NUMBER; number++) {
     if (taken.has(number)) continue
@@ -49,9 +49,20 @@ export function ownerLives({ owner }: HostsLabRecord): boolean {
 
 /** Stops labs whose owner has died and cleans up after interrupted starts. Returns their numbers. */
 export async function sweepDeadLabs(): Promise<number[]> {
-  const dead = numbers().filter(isDead)
-  for (const number of dead) await endLab(number)
-  return dead
+  mkdirSync(REGISTRY, { recursive: true, mode: 0o755 })
+  // Without the lock, the slower of two sweeps would end a new lab that has claimed the freed number.
+  let lock = tryLock(SWEEP_LOCK)
+  while (lock.kind === 'held') {
+    await sleep(50)
+    lock = tryLock(SWEEP_LOCK)
+  }
+  try {
+    const dead = numbers().filter(isDead)
+    for (const number of dead) await endLab(number)
+    return dead
+  } finally {
+    lock.release()
+  }
 }
 
 /** Removes the processes, mounts, bridge, packet filter and control groups of a lab. Idempotent. */
@@ -69,6 +80,7 @@ export async function endLab(number: number): Promise<void> {
 }
 
 const REGISTRY = '/run/quorate-hosts-labs'
+const SWEEP_LOCK = join(REGISTRY, 'sweeping')
 const FIRST_NUMBER = 1
 const LAST_NUMBER = 250
 /** A lab number that is still unregistered after this time is assumed to be left over from an interrupted start. */

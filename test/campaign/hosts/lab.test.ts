@@ -289,7 +289,9 @@ setInterval(() => undefined, 1000)`
       'its hosts to end',
       () => !/populated 1/.test(readFileSync(join(group, 'cgroup.events'), 'utf8')),
     )
-    await sweepDeadLabs()
+    // Labs often start together. A lab of another test file may have swept first.
+    const swept = await Promise.all([sweepDeadLabs(), sweepDeadLabs(), sweepDeadLabs()])
+    expect(swept.flat().filter((each) => each === number).length).toBeLessThan(2)
     expect(await traces(number)).toEqual([])
   })
 
