@@ -1,5 +1,5 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { setPriority, tmpdir } from 'node:os'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
@@ -26,17 +26,6 @@ export const waitFor = (what: string, holds: () => Promise<boolean>) =>
 
 const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
 export const closers: (() => unknown)[] = [() => rmSync(directory, { recursive: true, force: true })]
-
-/**
- * Deprioritizes a process that would normally run on its own machine, so it only gets CPU time that the members and
- * client leave idle.
- */
-export function deprioritizeProcess(pid: number): void {
-  for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), 19)
-  // Nice values only apply within a session: see "The autogroup feature" in sched(7).
-  const [group, own] = [`/proc/${pid}/autogroup`, '/proc/self/autogroup']
-  if (existsSync(own) && readFileSync(group, 'utf8') !== readFileSync(own, 'utf8')) writeFileSync(group, '19')
-}
 
 export async function startAll(members: number, settings: Readonly<Record<string, string>> = {}) {
   await provideConda('seaweedfs', console.error)
@@ -76,6 +65,5 @@ export async function startAll(members: number, settings: Readonly<Record<string
     recipients: [await identityToRecipient(await generateX25519Identity())],
   }
   const workerPid = Number(readFileSync(join(state, 'worker.pid'), 'utf8'))
-  const pids = [workerPid, store.server.pid ?? 0, temporal.pid() ?? 0]
-  return { lab, temporal: connection.client, clients, backup, store, workerPid, pids }
+  return { lab, temporal: connection.client, clients, backup, store, workerPid }
 }

@@ -17,7 +17,7 @@ import { readWholeTimes } from '../worker/steps/continuous-backup.ts'
 import { loadInventory } from '../worker/inventory/inventory.ts'
 import { continuousBackupId } from '../workflows/contract/continuous-backup.ts'
 import { measureFollowers, measureRequests } from './backups-cost.ts'
-import { closers, deprioritizeProcess, startAll, waitFor } from './backups-world.ts'
+import { closers, startAll, waitFor } from './backups-world.ts'
 import { megabytes, readCpuMs } from './usage.ts'
 
 const { values: flags } = parseArgs({
@@ -67,8 +67,7 @@ const quantile = (values: readonly number[], share: number): number =>
   values.toSorted((a, b) => a - b)[Math.floor(share * (values.length - 1))] ?? Number.NaN
 
 async function measureContinuous(rounds: number): Promise<void> {
-  const { lab, temporal, clients, backup, workerPid, pids } = await startAll(Number(flags.members))
-  pids.forEach(deprioritizeProcess)
+  const { lab, temporal, clients, backup, workerPid } = await startAll(Number(flags.members))
   const membersMs = () =>
     lab.hosts.reduce(
       (sum, { layout }) =>
@@ -95,7 +94,6 @@ async function measureContinuous(rounds: number): Promise<void> {
     await switchTo(mode === 'on')
     const words = ['watch', '--prefix', '', '--endpoints', endpoint, '--write-out', 'protobuf']
     const watcher = mode === 'watch' ? spawn(etcdctl, words, { stdio: 'ignore', detached: true }) : undefined
-    if (watcher?.pid !== undefined) deprioritizeProcess(watcher.pid)
     await writeUntil(sleep(2000), clients)
     const before = { members: membersMs(), worker: readCpuMs(workerPid) }
     const times = (await writeUntil(sleep(8000), clients)).map(({ tookMs }) => tookMs)
@@ -120,7 +118,7 @@ async function measureContinuous(rounds: number): Promise<void> {
   const hosts = lab.hosts.map(({ name }) => name)
   for (let round = 0; round < rounds; round++) {
     await switchTo(true)
-    const killed = sleep(4000 + (1000 * round) / rounds).then(() => {
+    const killed = sleep(30_000 + (1000 * round) / rounds).then(() => {
       // Worst case: the worker fails along with the hosts and cannot store what it has received.
       process.kill(workerPid, 'SIGSTOP')
       return Promise.all(hosts.map((host) => lab.kill(host)))

@@ -50,6 +50,7 @@ const inAdvance = 'Quorate, approved in advance'
 const bareLook = 'Temporal with SSH and a record'
 
 type Work = () => Promise<void>
+type Recovery = Parameters<typeof untilFirstWrite>[1]
 
 export const procedures = {
   restart({ world, data, ansible }: Bench): Procedure {
@@ -122,11 +123,18 @@ export const procedures = {
   },
 
   restore({ world, data }: Bench): Procedure {
-    const measured = async (work: (onYes: () => void) => Promise<unknown>) => {
+    const measured = async (work: Recovery) => {
       await data.loseQuorum()
       return untilFirstWrite(world.lab, work)
     }
-    const inputs = { snapshotHost: 'h1', snapshotPath: snapshot, stable: '0s' }
+    const inputs = { snapshotHost: '', snapshotPath: '', stable: '0s' }
+    const fromBackup = async (work: Recovery) => {
+      await data.loseQuorum(async () => {
+        const { host, path } = await world.execute('etcd-backup', {})
+        Object.assign(inputs, { snapshotHost: host, snapshotPath: path })
+      })
+      return untilFirstWrite(world.lab, work, data.readingMs)
+    }
     return {
       title: 'restore from a snapshot',
       methods: {
@@ -134,7 +142,7 @@ export const procedures = {
         [alike]: () =>
           measured(async (onYes) => {
             await world.bash('restore-stage.sh', 'h1', snapshot)
-            onYes()
+            await onYes()
             await world.alike(6, 'restore-staged.sh')
           }),
         [alikeAtOnce]: () =>
@@ -142,9 +150,9 @@ export const procedures = {
             await world.alike(10, 'restore-stage.sh', 'h1', snapshot)
             await world.alike(6, 'restore-staged.sh')
           }),
-        Quorate: () => measured((onYes) => world.execute('etcd-restore-snapshot', inputs, onYes)),
+        Quorate: () => fromBackup((onYes) => world.execute('etcd-restore-snapshot', inputs, onYes)),
         [inAdvance]: () =>
-          measured(() => world.quorate('etcd-restore-snapshot', { ...inputs, approved: 'true' })),
+          fromBackup(() => world.quorate('etcd-restore-snapshot', { ...inputs, approved: 'true' })),
       },
       comparisons: [
         { figure: 'first write', peer: 'bash', goal: '1.1', limit: alike },
@@ -155,11 +163,11 @@ export const procedures = {
 
   s3({ world, data, say }: Bench): Procedure {
     let stored: Promise<StoredHour> | undefined
-    const measured = async (work: (hour: StoredHour, onYes: () => void) => Promise<unknown>) => {
+    const measured = async (work: (hour: StoredHour, onYes: () => unknown) => Promise<unknown>) => {
       const hour = await (stored ??= data.reset('3.6').then(() => storeHour(world, say)))
       await data.loseQuorum()
       hour.use()
-      return untilFirstWrite(world.lab, (onYes) => work(hour, onYes))
+      return untilFirstWrite(world.lab, (onYes) => work(hour, onYes), data.readingMs)
     }
     return {
       title: 'restore from S3 with an hour of changes',

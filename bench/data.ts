@@ -17,7 +17,9 @@ export interface BenchData {
    */
   reset(minor: Minor): Promise<void>
   /** Resets the cluster, then deletes the data on h2 and h3 so that h1 loses quorum. */
-  loseQuorum(): Promise<void>
+  loseQuorum(backUp?: () => Promise<unknown>): Promise<void>
+  /** How long an approver takes to answer. */
+  readonly readingMs: number
 }
 
 export type Minor = '3.5' | '3.6'
@@ -64,9 +66,10 @@ export function createData(lab: HostsLab, times: number, say: (line: string) => 
   }
   return {
     reset,
-    async loseQuorum() {
+    readingMs: times > 1 ? 120_000 : 30_000,
+    async loseQuorum(backUp) {
       await reset('3.6')
-      await runOn(lab, 'h1', `${ETCDCTL} snapshot save ${snapshot}\nsync -f ${snapshot}`)
+      await (backUp?.() ?? runOn(lab, 'h1', `${ETCDCTL} snapshot save ${snapshot}\nsync -f ${snapshot}`))
       await onAll(['h2', 'h3'], `systemctl stop etcd\nrm -r ${DATA}`)
       while ((await statusOf(lab, 'h1')).leader !== '0') await sleep(50)
     },

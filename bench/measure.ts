@@ -71,19 +71,25 @@ export async function whileWriting(
  */
 export async function untilFirstWrite(
   lab: HostsLab,
-  work: (onYes: () => void) => Promise<unknown>,
+  work: (onYes: () => Promise<void>) => Promise<unknown>,
+  readingMs = 0,
 ): Promise<Figures> {
   const writer = write(lab)
   const startMs = Date.now()
-  let yesMs = startMs
+  let [askedMs, yesMs] = [startMs, startMs]
+  const onYes = async () => {
+    askedMs = Date.now()
+    await sleep(readingMs)
+    yesMs = Date.now()
+  }
   try {
-    const wholeMs = await timed(() => work(() => (yesMs = Date.now())))
+    const wholeMs = await timed(() => work(onYes))
     await sleep(AROUND_MS)
     const { acknowledged, longestGapMs, longestGapAtMs } = await writer.stop()
     if (acknowledged === 0) throw new Error('No write was acknowledged after the cluster was restored.')
     // The longest gap is always the one before the first write.
     const firstMs = longestGapAtMs + longestGapMs
-    return { 'whole run': wholeMs, 'until the question': yesMs - startMs, 'first write': firstMs - yesMs }
+    return { 'whole run': wholeMs, 'until the question': askedMs - startMs, 'first write': firstMs - yesMs }
   } finally {
     await writer.stop()
   }

@@ -47,7 +47,7 @@ export interface World {
   /** Runs a runbook with `quorate run`. Throws unless the run succeeds. */
   quorate(runbook: string, inputs: Readonly<Record<string, string>>): Promise<void>
   /** Runs a runbook from this process and returns its outputs. `beforeYes` is called before each approval. */
-  execute(runbook: string, inputs: NamedValues, beforeYes?: () => void): Promise<NamedValues>
+  execute(runbook: string, inputs: NamedValues, beforeYes?: () => unknown): Promise<NamedValues>
   /** Prints the profile of the last run, if profiling is on. This takes time, so call it after the measurement. */
   sayProfile(): Promise<void>
   closeWith(closer: () => Promise<unknown>): void
@@ -185,7 +185,7 @@ export async function startWorld(options: WorldOptions): Promise<World> {
             const { waiting } = run
             if (waiting && waiting.ask !== last?.waiting?.ask) {
               if (!waiting.offers.includes('approve')) throw new Error(`${id} failed: ${waiting.message}`)
-              beforeYes?.()
+              await beforeYes?.()
               await person.decide(run, 'approve')
             }
             last = run
