@@ -162,13 +162,6 @@ test.each(
   expect(await quorate(['docs', name])).toMatchObject({ code: 0, out: expect.stringMatching(/^# /) })
 })
 
-test.each([
-  ['backups', 'how-to'],
-  ['backups-reference', 'reference'],
-])('`quorate docs %s` prints the page in %s', async (name, directory) => {
-  expect((await quorate(['docs', name, '--json'])).out).toContain(`docs/${directory}/backups.md`)
-})
-
 const yaml = pages.flatMap(({ name, text }) => blocks(text, 'yaml').map((block) => ({ name, text: block })))
 
 test('every runbook in it is valid, and the README has one', () => {

@@ -11,6 +11,12 @@ import { Unreachable } from './errors.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import type { RequestSummary } from '../workflows/contract/ports.ts'
+import {
+  freshIdentities,
+  hasOldRules,
+  mixedWorkersText,
+  pollerFreshSeconds,
+} from '../dsl/util/worker-identity.ts'
 
 /** The task queue that workers and commands use when QUORATE_TASK_QUEUE is unset. */
 export const defaultTaskQueue = 'quorate'
@@ -115,18 +121,19 @@ export async function freshPollers(connection: TemporalConnection): Promise<read
       taskQueue: { name: taskQueue },
     }),
   )
-  // A long poll lasts a minute, so any older poll must be from a worker that is gone.
-  return (pollers ?? [])
-    .filter(
-      ({ lastAccessTime }) => Date.now() / 1000 - Number(lastAccessTime?.seconds ?? 0) < POLLER_FRESH_SECONDS,
-    )
-    .map(({ identity }) => identity ?? '')
+  return freshIdentities(pollers ?? [], Date.now())
 }
 
-/** Throws `Unreachable` if no worker is polling for runs. */
+/** Throws `Unreachable` if no worker is polling for runs, or if incompatible versions are. */
 export async function requireWorker(connection: TemporalConnection): Promise<void> {
   const { address, taskQueue } = connection
-  if ((await freshPollers(connection)).length > 0) return
+  const workers = await freshPollers(connection)
+  const old = workers.filter(hasOldRules)
+  if (old.length > 0 && old.length < workers.length)
+    throw new Unreachable(
+      `${mixedWorkersText(old, taskQueue)} A stopped worker is listed for up to ${pollerFreshSeconds} s. Nothing was started.`,
+    )
+  if (workers.length > 0) return
   throw new Unreachable(
     `No worker is polling task queue "${taskQueue}" at ${address}. Start one with \`quorate worker\`${taskQueue === defaultTaskQueue ? '' : ', or correct QUORATE_TASK_QUEUE'}. Nothing was started.`,
   )
@@ -140,7 +147,6 @@ export function isUnreachable(error: unknown): boolean {
 }
 
 const ANSWER_TIMEOUT_MS = 10_000
-const POLLER_FRESH_SECONDS = 75
 /** The gRPC status codes DEADLINE_EXCEEDED and UNAVAILABLE. */
 const UNANSWERED: ReadonlySet<number> = new Set([4, 14])
 

@@ -152,6 +152,8 @@ function rename(segments: readonly Segment[], [from, to]: readonly [string, stri
 
 /** Returns the step's current name if its key contains the `wanted` segments in order. Keeps iteration suffixes. */
 function nameFor(wanted: readonly Segment[], step: Step, loops: ReadonlySet<string>): string | undefined {
+  // A test never waits at an early question.
+  if (step.kind === 'approve' && step.early) return undefined
   const key = step.key.split('/')
   // A single-step group has been replaced by that step: `consent/approve-1` is now `consent`.
   const isUnwrapped = wanted.length > 1 && step.id !== undefined && wanted.at(-1)?.id === `${step.kind}-1`

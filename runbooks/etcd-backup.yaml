@@ -42,6 +42,7 @@ steps:
     steps:
       - id: retention
         uses: backup.prune
+        with: { keepLostWrites: true }
         onFailure: fail
       - name: report pruning problems
         if: steps.retention.problems.size() > 0

@@ -16,7 +16,7 @@ inputs:
     pick: host
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
-  prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before asking }
+  prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before approval }
   keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the recovered members must stay healthy }
 with:
@@ -28,6 +28,7 @@ with:
 checks:
   - id: survey
     call: etcd.quorum-lost
+    with: { defer: '${{ !inputs.prepare ? "nothing" : inputs.way == "snapshot" ? "all" : "backups" }}' }
   - name: report the loss of quorum
     notify:
       message: ${{ inputs.cluster }} has lost quorum and is not accepting writes. ${{ steps.survey.summary }}
@@ -50,7 +51,10 @@ steps:
     call: etcd.ask-recovery
   - name: recover ${{ inputs.cluster }}
     steps:
-      - set: { patroni: '${{ [""].take(0) }}' }
+      - set:
+          patroni: '${{ [""].take(0) }}'
+          lost: ${{ steps.survey.losesBy[steps.choice.way] }}
+          survey: ${{ steps.choice.survey }}
       - id: again
         name: start the members that still have their data
         if: steps.choice.way == "start"
@@ -79,6 +83,10 @@ steps:
             call: etcd.prepare-restore
             with: { approved: '${{ !inputs.prepare }}' }
             onFailure: rollback
+          - if: steps.choice.way == "snapshot" && steps.survey.partial
+            set:
+              lost: ${{ steps.prepared.choice.survey.snapshot.loses }}
+              survey: ${{ steps.prepared.choice.survey }}
           - id: replaced
             call: etcd.replace-cluster
             with:
@@ -97,9 +105,9 @@ steps:
 
 outputs:
   way: ${{ steps.choice.way }}
-  because: ${{ steps.survey.because }}
-  lost: ${{ steps.survey.losesBy[steps.choice.way] }}
-  knownRevision: ${{ steps.survey.knownRevision }}
+  because: ${{ vars.survey.because }}
+  lost: ${{ vars.lost }}
+  knownRevision: ${{ vars.survey.knownRevision }}
   clusterIdBefore: ${{ steps.survey.clusterId }}
   clusterId: ${{ steps.after.clusterId }}
   revision: ${{ steps.after.revision }}

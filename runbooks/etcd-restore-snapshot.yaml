@@ -8,8 +8,8 @@ description: |
   starting and moves their data aside without deleting it. It then restores all members from the same snapshot. The
   cluster gets a new ID, so no old member can join it. The revision is bumped so that clients never see it go backwards.
   All writes made after the snapshot are lost. The run shows the number of lost writes, or explains why that number
-  is unknown, and asks for approval. By then the restored data is already staged on the hosts, so the cluster
-  is serving within seconds of approval. A rejection removes the staged data. Afterwards, restart all clients that watch
+  is unknown, and asks for approval. It stages the restored data on the hosts while you read, or beforehand if
+  the snapshot has no manifest. A rejection removes the staged data. Afterwards, restart all clients that watch
   the cluster, such as kube-apiserver and controllers. Unless you specify a snapshot, the run also applies the changes
   from the continuous backup. A snapshot that you specify can come from any tool and can be compressed.
 quorum: lost
@@ -43,6 +43,7 @@ checks:
     call: etcd.quorum-lost
     with:
       verify: '${{ inputs.snapshotPath == "" ? 1 : 0 }}'
+      defer: '${{ inputs.approved ? "nothing" : "all" }}'
   - id: choice
     uses: recover.choose
     with:
@@ -87,7 +88,7 @@ outputs:
   snapshotTakenAt: ${{ steps.prepared.restore.takenAt }}
   wholeUntil: ${{ steps.prepared.restore.point.wholeUntil }}
   lostAfterRevision: ${{ steps.prepared.restore.loss.revision }}
-  knownRevision: ${{ steps.survey.knownRevision }}
+  knownRevision: ${{ steps.prepared.choice.survey.knownRevision }}
   lost: ${{ steps.prepared.restore.lost }}
   lostRevisions: ${{ steps.prepared.restore.lostRevisions }} # -1 if unknown. `lost` gives the reason.
   alarm: ${{ steps.replaced.alarm }}

@@ -30,7 +30,7 @@ inputs:
       Unreachable hosts. By listing a host, you confirm that etcd and the API server will never start there with their
       old data
   approved: { type: boolean, default: false, description: Approve the data loss in advance }
-  prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before asking }
+  prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before approval }
   keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
 with:
@@ -42,7 +42,10 @@ checks:
   - parallel:
       - id: survey
         uses: recover.survey
-        with: { verify: 1, compare: false }
+        with:
+          verify: 1
+          compare: false
+          defer: '${{ inputs.approved || !inputs.prepare ? "nothing" : inputs.way == "snapshot" ? "all" : "backups" }}'
       - id: before
         uses: kubernetes.inspect
         with: { etcd: true }

@@ -51,6 +51,7 @@ import { readOwnRecovery } from './record/own-recovery.ts'
 import { recordedRuns } from './record/recorded-runs.ts'
 import type { WorkerParts } from './parts.ts'
 import { keepCheckingSchedules } from './monitoring/missed-schedules.ts'
+import { refuseOldWorkers } from './old-workers.ts'
 
 /** Temporal is unreachable. The message includes the address and what to do next. */
 export class UnreachableError extends Error {
@@ -85,6 +86,7 @@ export async function startWorker(
   })
   const connection = await connect(configuration.temporal)
   try {
+    await refuseOldWorkers(connection, { ...configuration, ...configuration.temporal }, say)
     const record = await openRecord(configuration, say, watching?.record)
     return await serve(configuration, { connection, record, policy, say, log, watching }).catch(
       async (error: unknown) => {

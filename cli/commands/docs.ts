@@ -83,9 +83,6 @@ const aliases = {
   guide: 'tutorials/lab.md',
   record: 'how-to/audit.md',
   SECURITY: '../SECURITY.md',
-  // These two pages have the same file name.
-  backups: 'how-to/backups.md',
-  'backups-reference': 'reference/backups.md',
 }
 
 const linkTo = (file: string, out: string): string => relative(resolve(out, 'runbooks'), resolve(file))

@@ -12,7 +12,7 @@ export const inventoryCheck: Command = {
   name: 'inventory check',
   usage: '[CLUSTER] [--inventory FILE]',
   summary: 'compare the inventory with the hosts and members',
-  details: `Reads the inventory from --inventory, QUORATE_INVENTORY, a running \`quorate up\` or inventory.yaml, and
+  details: `Reads the inventory from --inventory, QUORATE_INVENTORY, inventory.yaml or a running \`quorate up\`, and
 applies the changes stored in the audit log. It changes nothing. It reports whether this machine reaches each member directly or over SSH. A cluster of a custom
 kind is queried through that kind's action in QUORATE_ACTIONS. The action runs with this shell's secrets. Exits with code 1 if
 there are differences, and with code 2 if the file is invalid. Checks that could not be completed are listed (\`unknown\` in JSON) and do not affect the exit code.`,

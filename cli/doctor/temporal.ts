@@ -4,7 +4,7 @@ import { freshPollers, type TemporalConnection } from '../../client/connection.t
 import { catalogueId } from '../../views/pages/run-page.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import { versionOfWorker } from '../../dsl/util/worker-identity.ts'
+import { versionOfWorker, hasOldRules, mixedWorkersText } from '../../dsl/util/worker-identity.ts'
 import { attributeNames, commandFor } from '../../worker/monitoring/search-attributes.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 
@@ -102,6 +102,8 @@ export function judgeWorkers(
     const version = versionOfWorker(identity)
     const polled = `${identity} polled "${queue}" within the last 75 s`
     if (version === own) return ok(`${polled}.`)
+    if (hasOldRules(identity) && !identities.every(hasOldRules))
+      return problem(`${polled}.`, mixedWorkersText([identity], queue))
     return version === undefined
       ? unknown(`${polled}, but does not report its version.`, `Upgrade it to Quorate ${own}.`)
       : warning(

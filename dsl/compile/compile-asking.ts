@@ -25,7 +25,7 @@ export function approveBody(context: CompileContext, source: StepSource['approve
       'Steps inside "undo" cannot ask for approval: the decision to roll back has already been made.'
     rejectKey(context, 'approve', { code: 'STEP_KEY', message })
   }
-  const { people, notRequester } = source.approve
+  const { people, notRequester, early } = source.approve
   const map = childOf(node, 'approve')
   const question = compileQuestion(context, map, source.approve)
   const covers = compileCovers(context, childOf(map, 'covers'))
@@ -37,6 +37,7 @@ export function approveBody(context: CompileContext, source: StepSource['approve
     ...question,
     ...(people > 1 ? { people } : {}),
     ...(notRequester ? { notRequester: true as const } : {}),
+    ...(early && { early }),
     ...defined({
       covers,
       consequences,

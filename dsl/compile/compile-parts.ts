@@ -20,6 +20,7 @@ import type { InputSpec } from '../program/input-spec.ts'
 import { partSchema, runbookSchema } from './runbook-schema.ts'
 import { dyn, fieldName, objectType, type Type } from '../expression/types.ts'
 import { childOf, entriesOf, entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
+import { checkEarly } from './check-early.ts'
 
 /** Reads `quorum`, even if the runbook has errors elsewhere. */
 export const quorumIn = (root: YamlNode): Quorum => (stringIn(root, 'quorum') === 'lost' ? 'lost' : 'kept')
@@ -47,6 +48,7 @@ export function compileParts(
   const effect = worstEffect(compiler)
   const locked = compileLock(context, root, { cluster: actsOn?.template, effect, steps })
   checkAllTaken(compiler)
+  if (!isPart(root)) checkEarly(compiler, steps, entryOf(root, 'steps')?.keyRange ?? root.range)
   return (
     heading && {
       heading,

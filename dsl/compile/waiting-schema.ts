@@ -100,6 +100,10 @@ export const waitingKeys = {
           'A condition. If it is true, the requester approves in advance. This only applies if the policy allows advance approval.',
         )
         .optional(),
+      early: z
+        .boolean()
+        .describe('Keep running while the question is open, up to the next "approve" step.')
+        .optional(),
       whenRequired: z
         .string()
         .describe(

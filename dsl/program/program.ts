@@ -218,6 +218,8 @@ export interface ApproveStep extends StepBase, Question {
   readonly consequences?: readonly ConsequenceTemplate[]
   /** A `HarmKind`: ask only if the policy requires an approval for that impact and the run has none. "" always asks. */
   readonly whenRequired?: Template
+  /** True if the run continues while the question is open, up to the next question. */
+  readonly early?: true
 }
 
 /** `value` evaluates to a `Consequence` or a list of them. */

@@ -10,3 +10,22 @@ export const hasPolicy = (identity: string): boolean => identity.includes(' (pol
 /** Extracts the Quorate version from an identity. Undefined for other programs and workers that report no version. */
 export const versionOfWorker = (identity: string): string | undefined =>
   / quorate\/(\S+)$/.exec(identity)?.[1]
+
+/** True for a worker before 0.4.0, which prunes the backups of lost writes and restores leases as they are. */
+export const hasOldRules = (identity: string): boolean => /^0\.[0-3]\./.test(versionOfWorker(identity) ?? '')
+
+export const mixedWorkersText = (old: readonly string[], queue: string): string =>
+  `Task queue "${queue}" cannot be shared with workers older than 0.4.0, which can prune the only backups of lost writes and give locks back to former holders. Stop ${old.join(', ')}.`
+
+/** A long poll lasts a minute, so any older poll must be from a worker that is gone. */
+export const pollerFreshSeconds = 75
+
+interface Poller {
+  readonly identity?: string | null
+  readonly lastAccessTime?: { readonly seconds?: unknown } | null
+}
+
+export const freshIdentities = (pollers: readonly Poller[], nowMs: number): readonly string[] =>
+  pollers
+    .filter(({ lastAccessTime }) => nowMs / 1000 - Number(lastAccessTime?.seconds ?? 0) < pollerFreshSeconds)
+    .map(({ identity }) => identity ?? '')

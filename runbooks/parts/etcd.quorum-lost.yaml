@@ -5,11 +5,13 @@ description: Confirms that quorum is lost. Returns the outputs of recover.survey
 inputs:
   cluster: { type: cluster }
   verify: { type: integer, default: 1, description: How many valid backups to look for }
+  defer: { type: enum, values: [nothing, backups, all], default: nothing, description: As in recover.survey }
 checks:
   - id: survey
     uses: recover.survey
     with:
       verify: ${{ inputs.verify }}
+      defer: ${{ inputs.defer }}
       compare: false
   - name: quorum is lost
     assert:

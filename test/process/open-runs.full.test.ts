@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
 import {
@@ -10,7 +10,13 @@ import {
   startReleasedWorld,
 } from '../support/open-runs.ts'
 import { reportOn } from '../support/witness.ts'
-import { type ServerProcess, workerProcess, type World } from '../support/world.ts'
+import { type ServerProcess, workerProcess, type World, startRun } from '../support/world.ts'
+import { dirname, join } from 'node:path'
+import { campaignTest } from '../support/breadth.ts'
+import { approve, waitingOf } from '../hosts/decisions.ts'
+import { eventually, until } from '../support/until.ts'
+import { requireWorker } from '../../client/connection.ts'
+import { Unreachable } from '../../client/errors.ts'
 
 /**
  * A replay runs no activities, so this tests the current actions with the programs and data left by the last release.
@@ -23,6 +29,7 @@ withRelease('work that a worker of the last release began is finished by a worke
   let today: ServerProcess
   let parked: Readonly<Record<'recovery' | 'incident' | 'backup', Parked>>
   let upgradedMs: number
+  let besideOld: unknown
 
   beforeAll(async () => {
     world = await startReleasedWorld()
@@ -32,6 +39,7 @@ withRelease('work that a worker of the last release began is finished by a worke
       parkContinuousBackup(world),
     ])
     parked = { recovery, incident, backup }
+    besideOld = await workerProcess(world.environment, world.directory).start().catch(String)
     await world.worker.stop()
     await backup.put('without-a-worker')
     upgradedMs = Date.now()
@@ -65,9 +73,43 @@ withRelease('work that a worker of the last release began is finished by a worke
     expect(() => process.kill(before[0] ?? 0, 0)).toThrow('ESRCH')
   })
 
+  test('a worker of today did not start beside it', () => {
+    expect(besideOld).toMatch(/ended at once.*cannot be shared.*quorate\/0\.3\.0/s)
+  })
+
   test('the audit log that both have written is intact, and reports the recovery', async () => {
     const { answer, recovery } = await reportOn(world.environment, parked.recovery.id)
     expect([answer.outcome, recovery?.source?.kind]).toEqual(['done', 'snapshot'])
     expect(await quorateProcess(['audit', 'verify'], world.environment)).toMatchObject({ code: 0 })
   })
+
+  campaignTest(
+    'if the old worker returns, commands start nothing, and it refuses to prune for a new run',
+    async () => {
+      const runbook = join(world.directory, 'runbooks', 'late-backup.yaml')
+      mkdirSync(dirname(runbook))
+      const steps = '[approve: { message: go }, call: etcd-backup]'
+      writeFileSync(
+        runbook,
+        `runbook: 1\nname: late-backup\ntitle: T\ninputs: { cluster: { type: cluster } }\nsteps: ${steps}\n`,
+      )
+      await today.stop()
+      await today.start({ QUORATE_RUNBOOKS: dirname(runbook) })
+      const run = await startRun(world.connection, 'late-backup', { cluster: 'demo' })
+      await waitingOf(run)
+      await world.worker.start()
+      await eventually(() => expect(requireWorker(world.connection)).rejects.toThrow(Unreachable))
+      expect(await quorateProcess(['run', 'etcd-backup', '-c', 'edge'], world.environment)).toMatchObject({
+        code: 4,
+        err: expect.stringContaining('quorate/0.3.0'),
+      })
+      await today.stop()
+      await approve(run)
+      await until('the step to fail', async () => (await waitingOf(run)).ask === 2)
+      expect((await waitingOf(run)).failure).toMatchObject({
+        kind: 'refused',
+        step: expect.stringMatching(/retention$/),
+      })
+    },
+  )
 })

@@ -161,6 +161,7 @@ function questionNotes(step: QuestionStep): readonly string[] {
     ...(step.kind === 'approve' && step.whenRequired
       ? [`Asks only if the policy requires approval for: ${proseOf(step.whenRequired)}`]
       : []),
+    ...(step.kind === 'approve' && step.early ? ['The run continues while the question is open'] : []),
     ...(by === undefined ? [] : [`Only users with the role ${by.join(' or ')} can answer`]),
     ...(step.kind === 'approve' && step.people !== undefined
       ? [`${step.people} different users must approve`]

@@ -4,9 +4,10 @@ import type { RecordPort } from '../../activities/engine/action/record.ts'
 import { turns } from '../../activities/common/turns.ts'
 import { sha256 } from '../../audit/record/chain.ts'
 import type { NewEvent } from '../../audit/record/event.ts'
-import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
+import { messageOf } from '../../dsl/util/text.ts'
 import { jsonIn } from '../../activities/common/as-json.ts'
 import { appendToFile, makeDirectory, removeFile } from '../../disk/durable.ts'
+import { isAlive } from '../is-alive.ts'
 
 export interface HeldBackOptions {
   readonly store: RecordPort
@@ -139,13 +140,4 @@ async function leftBehind(directory: string) {
 function heldIn(line: string): Held | readonly [] {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- this module wrote the line
   return (jsonIn(line) as Held | undefined) ?? []
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    return true
-  } catch (error) {
-    return errorCodeOf(error) === 'EPERM'
-  }
 }

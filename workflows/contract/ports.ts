@@ -42,6 +42,11 @@ export interface Ports {
   /** Waits for a decision. Throws `StepFailure` if the approval expires (`Waiting.approval.expiresMs`). */
   decide(waiting: Waiting): Promise<Decision>
   /**
+   * Waits for a decision while steps run. Returns undefined if the question is withdrawn or the run is cancelled. If
+   * this method is missing, early questions are not asked.
+   */
+  decideEarly?(isWithdrawn: () => boolean): Promise<Decision | undefined>
+  /**
    * Called before each step. Waits while the run is paused, and throws `RunCancelled` if cancellation was requested. If
    * the history is long, ends this execution and continues as new from `state`. Never continues as new when `beside` is
    * true, because other steps may be running.

@@ -26,6 +26,8 @@ import { fewNames } from './loop-limits.ts'
 import { EndOfRun } from './run-end.ts'
 import { upcomingChanges } from './upcoming.ts'
 import { type UndoEntry, UndoStack } from './undo-stack.ts'
+import { questionOf } from './harm-approval.ts'
+import { EarlyQuestion } from './early-question.ts'
 
 interface FailedStep extends StepAt {
   readonly failure: Failure
@@ -55,6 +57,8 @@ export class Forward implements Direction {
   #decided: Decision | undefined
   /** True if the next failure is an explicit rejection, which neither `rescue` nor `continue` can bypass. */
   #saidNo = false
+  /** The summary of an early question whose refusal causes the next failure. */
+  #refusedEarly: string | undefined
 
   constructor(run: Run, backward: Backward, runStack = new UndoStack(), inBranch?: InBranch) {
     this.#run = run
@@ -124,7 +128,8 @@ export class Forward implements Direction {
   }
 
   async handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'> {
-    const failed = { step, context, failure }
+    const failed = { step, context, failure: { ...failure, summary: this.#refusedEarly ?? failure.summary } }
+    this.#refusedEarly = undefined
     this.#run.outline.mark(context.path, { status: 'failed', note: failure.message })
     // Report the failure immediately, because the question may have to wait for other branches.
     if (this.#inBranch) this.#run.report(this.phase)
@@ -174,6 +179,38 @@ export class Forward implements Direction {
     throw new StepFailure(failure.kind, failure.message)
   }
 
+  askEarly(at: StepAt, summary: string, approval: Approval): void {
+    const run = this.#run
+    const failure: Failure = { ...notAnswered(approval), step: at.context.path, summary }
+    const waiting = this.#approvalQuestion({ ...at, failure }, approval, true)
+    run.early = new EarlyQuestion(run, waiting, approval)
+    run.outline.mark(failure.step, { status: 'asking', note: '' })
+    run.report(this.phase)
+  }
+
+  collectAnswer(at: StepAt): Promise<void> | undefined {
+    const { early } = this.#run
+    const isShown = !hasBody(at.step) && at.step.kind !== 'set'
+    return early instanceof EarlyQuestion && isShown && !this.#inBranch
+      ? this.#collectAnswer(early, at)
+      : undefined
+  }
+
+  async #collectAnswer(early: EarlyQuestion, { step, context }: StepAt): Promise<void> {
+    const run = this.#run
+    if (step.kind === 'approve' && !early.includes(questionOf(run, step, context))) await early.withdraw()
+    else if (isQuestion(step) || run.ports.mustContinueAsNew?.()) await early.closed
+    if (early.isOpen) return
+    run.early = undefined
+    const { refusal, approval, waiting } = early
+    if (!refusal) return
+    this.#refusedEarly = waiting.failure.summary
+    this.#saidNo = refusal.kind === 'reject'
+    if (refusal.kind === 'reject') throw rejected(approval, refusal)
+    this.#decided = refusal
+    throw new StepFailure(waiting.failure.kind, waiting.failure.message)
+  }
+
   /** Lists the run's changes so far, including those that were rolled back. */
   tally(): Tally {
     const { undone, incomplete } = this.#backward
@@ -196,6 +233,7 @@ export class Forward implements Direction {
   }
 
   async #handleUnrescued(failed: FailedStep): Promise<'retry' | 'continue'> {
+    if (this.#run.early?.isOpen) await this.#run.early.withdraw()
     const begun = this.#run.memory.rollback
     if (begun) return this.#askAboutFailure(failed, await this.#rollBack(failed, begun.decision))
     const decision = this.#decided
@@ -281,12 +319,14 @@ export class Forward implements Direction {
     return { ...this.#question(failed, kinds, withheld), ...defined({ anew, note }) }
   }
 
-  #approvalQuestion(failed: FailedStep, approval: Approval): Waiting {
-    const rollback = this.#whyNoRollback(failed)
+  #approvalQuestion(failed: FailedStep, approval: Approval, isEarly = false): Waiting {
+    const rollback = isEarly ? undefined : this.#whyNoRollback(failed)
     const withheld = {
       ...withheldWhileAsked(approval),
       ...(rollback !== undefined && { rollback }),
-      ...(this.#mayHaveChanged ? {} : { abort: 'nothing has changed yet; reject it to stop the run' }),
+      ...(this.#mayHaveChanged || isEarly
+        ? {}
+        : { abort: 'nothing has changed yet; reject it to stop the run' }),
     }
     const kinds = [consentTo(approval), 'reject', 'rollback', 'abort'] as const
     const { program, outline } = this.#run

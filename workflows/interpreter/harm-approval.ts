@@ -11,6 +11,7 @@ import { escaped } from './escaped.ts'
 import { orStepFailure, StepFailure } from './failure.ts'
 import type { CallAt, Run } from './run.ts'
 import type { StepContext } from './step-context.ts'
+import { approvalOf } from './approval.ts'
 
 /**
  * Structured approvals. Each names an impact (`Harm`), such as an outage, so that a run need not ask about it again.
@@ -44,6 +45,7 @@ export function needsPolicy({ ports, memory, locked }: Run, step: Step, { scope 
 /** True if a step does not have to ask: the policy does not require it, or approvers have accepted all that it says. */
 export function isSettled({ ports, memory, locked }: Run, step: Step, { scope }: StepContext): boolean {
   if (step.kind !== 'approve' || !(step.whenRequired ?? step.consequences)) return false
+  if (step.early && !ports.decideEarly) return true
   const isApproved = (harm: Harm | undefined) =>
     harm && memory.approved.some((approved) => covers(approved, harm))
   return orStepFailure(() => {
@@ -60,6 +62,18 @@ export function isSettled({ ports, memory, locked }: Run, step: Step, { scope }:
   })
 }
 
+/** Adds the impact of a step, and the policy's requirements for it, to its question. */
+function withHarm({ ports, locked }: Run, step: ApproveStep, values: Values, asked: Approval): Approval {
+  const harm = orStepFailure(() => harmOfStep(step, locked, values))
+  return withRequirements({ ...asked, ...(harm && { harm }) }, ports.policy?.requirements)
+}
+
+/** Returns the complete question of an `approve` step. */
+export function questionOf(run: Run, step: ApproveStep, { scope }: StepContext): Approval {
+  const values = scope.values()
+  return orStepFailure(() => withHarm(run, step, values, approvalOf(step, values, run.ports.now())))
+}
+
 /** Obtains approval for an `approve` step, either in advance or by asking, and records the approved impact. */
 export async function getApproval(
   run: Run,
@@ -68,9 +82,9 @@ export async function getApproval(
   asked: Approval,
   ask: (approval: Approval) => Promise<Decision>,
 ): Promise<Decision> {
-  const { ports, memory, locked } = run
-  const harm = orStepFailure(() => harmOfStep(step, locked, scope.values()))
-  const approval = withRequirements({ ...asked, ...(harm && { harm }) }, ports.policy?.requirements)
+  const { ports, memory } = run
+  const approval = withHarm(run, step, scope.values(), asked)
+  const { harm } = approval
   // A pre-approval cannot widen the limits that an approver has set.
   const isBounded = memory.approved.some(({ kind }) => kind === harm?.kind)
   const isInAdvance = step.inAdvance && step.if && !isBounded && !holds(step.if, scope.values())

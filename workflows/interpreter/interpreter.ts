@@ -39,6 +39,7 @@ export async function interpret(
         return short ?? outline.views(true)
       },
       ...(waiting ? { waiting } : {}),
+      ...(run.early?.isOpen && { phase: 'waiting' as const, waiting: run.early.waiting }),
       ...(warnings.length > 0 && { warnings }),
       ...(memory.overrides.length === 0 ? {} : { overrides: memory.overrides }),
     }
@@ -47,6 +48,7 @@ export async function interpret(
   const locked = clusterOf(program, root.scope.values())
   const run: Run = { program, ports, memory, outline, locked, override, report }
   let end = await endOf(run, root)
+  if (run.early?.isOpen) await run.early.withdraw()
   if (end.kind === 'failed' || end.kind === 'rolledBack') {
     const checking = ports.checkCommands?.(end.failure.message)
     if (checking) end = withCaveat(end, await checking)

@@ -25,6 +25,8 @@ export interface Run {
   /** The cluster whose lock the run holds. */
   readonly locked: string | undefined
   readonly override: OverrideRequest | undefined
+  /** The latest early question, until its answer has been applied. */
+  early?: { readonly isOpen: boolean; readonly waiting: Waiting; withdraw(): Promise<void> } | undefined
   report(phase: RunPhase, waiting?: Waiting): void
 }
 
@@ -56,6 +58,10 @@ export interface Direction {
   beforeStep(step: Step, context: StepContext): Promise<void>
   /** Checks the preconditions of all changes if the check is due before this step. Throws if the run ends. */
   preflight?(step: Step): Promise<void> | undefined
+  /** Opens a question without waiting for the answer. */
+  askEarly?(at: StepAt, summary: string, approval: Approval): void
+  /** Waits for the answer to an early question if this step needs it. Throws `StepFailure` if it was refused. */
+  collectAnswer?(at: StepAt): Promise<void> | undefined
   /** Creates concurrent branches for a step. If this method is absent, branches run sequentially. */
   fork?(path: string, count: number): Fork
   /** Records that a step's nested steps are starting. */
@@ -90,10 +96,11 @@ export interface CallAt extends StepAt {
 
 /** Displays a question and waits until one of the offered decisions is made. */
 export async function askForDecision(
-  { ports, report }: Run,
+  { ports, report, early }: Run,
   asked: Waiting,
   phase: RunPhase,
 ): Promise<Decision> {
+  if (early?.isOpen) await early.withdraw()
   const checking = ports.checkCommands?.((asked.approval ?? asked.failure).message)
   const waiting = checking ? withCaveat(asked, await checking) : asked
   for (;;) {

@@ -14,7 +14,7 @@ import {
   StepFailure,
 } from './failure.ts'
 import { isNotConfigured, summaryOf } from './summary.ts'
-import { isSettled, needsPolicy } from './harm-approval.ts'
+import { isSettled, needsPolicy, questionOf } from './harm-approval.ts'
 import { whyTooLong } from './loop-limits.ts'
 import { noticeOf, notificationStepResult } from './notice.ts'
 import { overrideNote } from './override.ts'
@@ -208,6 +208,10 @@ export class Walker {
     const summary = summaryOf(step, program.actions, context.scope.values())
     try {
       const isWanted = isNeeded(step, context) || needsPolicy(this.#run, step, context)
+      const answer = isWanted && this.#direction.collectAnswer?.({ step, context })
+      // A question begins when it starts waiting for the early one.
+      if (answer && step.always && isQuestion(step)) this.#run.memory.begun.add(context.path)
+      if (answer) await answer
       if (!isWanted || isSettled(this.#run, step, context))
         return this.#end(step, context, { status: 'notNeeded', startedMs, endedMs: startedMs })
       if (!hasBody(step)) await this.#direction.beforeStep(step, context)
@@ -222,6 +226,10 @@ export class Walker {
       this.#begin(step, context, { summary, startedMs })
       this.#run.report(this.#direction.phase)
       if (step.kind === 'notify') return await this.#notify(step, context, summary, startedMs)
+      if (step.kind === 'approve' && step.early) {
+        this.#direction.askEarly?.({ step, context }, summary, questionOf(this.#run, step, context))
+        return { kind: 'ended' }
+      }
       const output = await this.#performer.perform(step, context, summary)
       this.#setOutput(step, context, output)
       const result = { ...kept(step, output), ...overrideNote(this.#run.memory.overrides, context.path) }

@@ -186,6 +186,11 @@ export class RunSession implements Decidable {
     return failure
   }
 
+  withdrawn(): void {
+    const message = 'the run withdrew the question because it no longer applied'
+    this.note({ kind: 'expired', ask: this.#asked, message })
+  }
+
   takeDecision(): Decision | undefined {
     const decision = this.#decision
     this.#decision = undefined

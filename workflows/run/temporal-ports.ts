@@ -190,6 +190,15 @@ export class TemporalPorts implements Ports {
     throw session.expired(approval)
   }
 
+  decideEarly(isWithdrawn: () => boolean): Promise<Decision | undefined> {
+    const session = this.#session
+    return this.#inTurn(async () => {
+      await condition(() => session.decided || session.cancelRequested || isWithdrawn())
+      if (!session.decided && !session.cancelRequested) session.withdrawn()
+      return session.takeDecision()
+    })
+  }
+
   mustContinueAsNew(): boolean {
     return this.#calls > 0 && !this.#stays && historyIsLong(this.#loaded.taskTimeoutMs)
   }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { plainName } from '../../host/files/shell-functions.ts'
 import type { BackupManifest } from './manifest.ts'
 
-/** A timeline is the history of a cluster between two restores. See docs/reference/backups.md for the format. */
+/** A timeline is the history of a cluster between two restores. See docs/reference/backup-storage.md for the format. */
 export const timelineRecord = z.object({
   quorate: z.literal('timeline/1'),
   cluster: z.string(),

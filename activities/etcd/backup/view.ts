@@ -60,16 +60,23 @@ export type BackupView = z.output<typeof backupView>
 
 /**
  * Lists the backups of a cluster, newest first. Verifies the newest ones until `verify` valid backups are found.
+ * One that is larger than `mostBytes` is assumed to be valid, and its state is `unread`.
  * Backups from the history of the cluster's current data are verified first and are preferred for `newest`.
  */
-export async function describeBackups(context: ActionContext, found: Repository, verify: number) {
+export async function describeBackups(
+  context: ActionContext,
+  found: Repository,
+  verify: number,
+  mostBytes = Infinity,
+) {
   const { backups, unknown, lineage } = found
   const views = new Map<Backup, BackupView>()
   const gone = new Map<string, string>()
   const sound: BackupView[] = []
   for (const backup of byPreference(found)) {
     context.progress({ text: `backup ${views.size + 1} of ${backups.length}` })
-    const read = (sound.length < verify && !gone.has(backup.host)) || !backup.present
+    const isWanted = sound.length < verify && !gone.has(backup.host)
+    const read = (isWanted && backup.manifest.storedBytes <= mostBytes) || !backup.present
     const seen = read ? await attempt(() => findBackupDefect(context, backup)) : undefined
     // The host became unreachable after the listing. Skip the other backups on that host, because each read would cost
     // another timeout.
@@ -78,7 +85,7 @@ export async function describeBackups(context: ActionContext, found: Repository,
     const why = seen && 'value' in seen ? seen.value : undefined
     const view = viewOf(backup, lineage, why)
     views.set(backup, view)
-    if (why === '') sound.push(view)
+    if (why === '' || (isWanted && !read)) sound.push(view)
   }
   return {
     /** Contains the same backups as `backups`, in the same order. */

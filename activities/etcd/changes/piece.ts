@@ -9,7 +9,7 @@ import { streamOf } from '../backup/unpack.ts'
 import type { WatchedRevision } from '../client/watch.ts'
 
 /**
- * A segment (`ChangeSegment`) is a file holding the changes for a range of revisions. See docs/reference/backups.md for
+ * A segment (`ChangeSegment`) is a file holding the changes for a range of revisions. See docs/reference/backup-storage.md for
  * the format.
  */
 

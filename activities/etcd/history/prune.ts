@@ -25,7 +25,15 @@ export const backupPrune = defineAction({
   needs: ['workHost'],
   unattended: true,
   subject: ['cluster'],
-  input: z.strictObject({ cluster: z.string().describe('The cluster') }),
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    keepLostWrites: z
+      .literal(true)
+      .optional()
+      .describe(
+        'Always applies. If set, a worker older than 0.4.0, which would not keep them, refuses the step',
+      ),
+  }),
   output: z.strictObject({
     removed: z.array(z.string()).describe('Removed backups, as HOST:PATH'),
     kept: z.array(z.string()).describe('Remaining backups, as HOST:PATH, newest first'),

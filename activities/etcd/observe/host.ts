@@ -201,7 +201,11 @@ export async function readPeerUrlsFromPeerPort(target: EtcdHost, seen: ObservedH
 }
 
 /** Reads how recent a host's data is, using the data files if etcd is stopped, or else the time it lost its leader. */
-export async function readStoppedData(target: EtcdHost, seen: ObservedHost): Promise<Facts> {
+export async function readStoppedData(
+  target: EtcdHost,
+  seen: ObservedHost,
+  mostBytes?: number,
+): Promise<Facts> {
   const { remote: host, layout, context } = target
   const { path, open } = seen
   if (!seen.reachable) return {}
@@ -214,6 +218,9 @@ export async function readStoppedData(target: EtcdHost, seen: ObservedHost): Pro
   const newest = await attempt(() => readWalSegment(host, seen.wal, context.signal))
   if ('why' in newest) return { dataError: newest.why }
   const log = { walEnd: newest.value.end, segment: newest.value }
+  const size = mostBytes && (await measureSize(host, `${path}/member/snap/db`).catch(() => undefined))
+  if (size && size > mostBytes)
+    return { ...log, isDeferred: true, dataError: `The database on ${host.name} has not been read yet.` }
   const read = await attempt(() => readDatabase({ host, layout, path }))
   if ('why' in read) return { ...log, dataError: read.why }
   return { ...log, ...('damage' in read.value ? read.value : { database: read.value }) }

@@ -193,6 +193,8 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   readonly damage: string
   /** Why the data could not be read. This does not mean that the data is damaged. */
   readonly dataError: string
+  /** Set if the database was not read because of its size. */
+  readonly isDeferred?: true
   readonly leaderLostAt: string
   /** Private keys and unencrypted snapshots left behind by finished runs. */
   readonly secrets: readonly { readonly kind: 'key' | 'snapshot'; readonly path: string }[]

@@ -32,6 +32,8 @@ export interface Parts {
   readonly details: boolean
   /** Compare each host with the inventory. */
   readonly setup?: boolean
+  /** Do not read the database of a stopped member if it is larger than this. */
+  readonly mostBytes?: number
 }
 
 /**
@@ -50,7 +52,10 @@ export async function observe(context: ActionContext, cluster: Cluster, parts: P
   return observeOnce(scope, parts)
 }
 
-async function observeOnce(scope: ClusterScope, { hash, details, setup }: Parts): Promise<Observation> {
+async function observeOnce(
+  scope: ClusterScope,
+  { hash, details, setup, mostBytes }: Parts,
+): Promise<Observation> {
   const { context, cluster } = scope
   const names = [...hostsOf(cluster), ...((details && cluster.leftOut) || [])]
   const asked = observeMembers(scope, hash)
@@ -68,7 +73,7 @@ async function observeOnce(scope: ClusterScope, { hash, details, setup }: Parts)
     const target = hostNamed(host.host)
     const [started, data, urls] = await Promise.all([
       examineStart(target, host, etcd),
-      details && !isLost ? {} : readStoppedData(target, host),
+      details && !isLost ? {} : readStoppedData(target, host, mostBytes),
       isLost ? readPeerUrlsFromPeerPort(target, host) : {},
     ])
     return examineSpare(target, { ...started, ...data, ...urls }, before)

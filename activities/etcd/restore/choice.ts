@@ -13,6 +13,7 @@ export const surveyed = fieldsFrom(
   ...([
     'lost',
     'verdict',
+    'partial',
     'decision',
     'clusterId',
     'owner',

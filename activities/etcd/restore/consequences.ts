@@ -95,9 +95,13 @@ function ofStart({ choice: { startable, survey } }: RecoveryQuestion): FoundCons
   ]
 }
 
+/** True once a snapshot or its manifest has been read. Only the data tells how many keys a rollback brings back. */
+const hasFigures = ({ choice, plan, sent }: RecoveryQuestion): boolean =>
+  sent !== undefined || (plan.backups.length > 0 && !choice.planned)
+
 function ofRestore(asked: RecoveryQuestion, figures: RecoveryFigures): FoundConsequence[] {
   const { way, survey, planned, path } = asked.choice
-  const isRead = way === 'survivor' ? path !== '' : asked.sent !== undefined
+  const isRead = way === 'survivor' ? path !== '' : hasFigures(asked)
   const withData = survey.hosts.flatMap(({ host, data }) => (data === 'there' ? host : [])).join(', ')
   const lost = isRead
     ? figures.lost || 'No acknowledged writes will be lost.'
@@ -204,10 +208,8 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning 
   ]
 }
 
-function lossOf(
-  { choice: { way, host, survey }, sent }: RecoveryQuestion,
-  { lostRevisions, point, takenAt }: RecoveryFigures,
-): string {
+function lossOf(asked: RecoveryQuestion, { lostRevisions, point, takenAt }: RecoveryFigures): string {
+  const { way, host, survey } = asked.choice
   if (way === 'survivor') {
     if (lostRevisions === 0 && !survey.lossByHost[host]?.dropped) return 'none'
     const ledMs = ledUntil(Date.parse(survey.hosts.find((one) => one.host === host)?.leaderLostAt ?? ''))
@@ -215,7 +217,7 @@ function lossOf(
       ? `possibly writes after ${utcOf(new Date(ledMs).toISOString())}`
       : 'unknown; any writes that only other members had'
   }
-  if (sent && lostRevisions === 0) return 'none'
+  if (hasFigures(asked) && lostRevisions === 0) return 'none'
   const wholeUntil = utcOf(point.wholeUntil || point.takenAt || takenAt)
   return wholeUntil ? `any writes after ${wholeUntil}` : 'all writes since the backup (age unknown)'
 }
@@ -259,6 +261,10 @@ function notesOf({ choice, plan, sent }: RecoveryQuestion): FoundConsequence[] {
       'If another member turns out to have newer data once all members have stopped, that data will be used instead.',
     'no-backup-first':
       planned && survey.lost && 'The cluster has lost quorum, so its current state cannot be backed up.',
+    'not-verified':
+      isSnapshot &&
+      !sent &&
+      'The snapshot is verified before it is used. If that reveals anything worse, the run stops or asks again.',
     'snapshot-unknown': isSnapshot && (sent?.unknown ?? plan.snapshotUnknown).join('\n'),
     'backups-rejected': isSnapshot && !named && !planned && survey.rejected.join('\n'),
     'users-replaced':

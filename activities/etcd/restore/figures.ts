@@ -22,6 +22,7 @@ export const recoveryQuestion = z.strictObject({
     'endpointsBefore',
     'endpoints',
     'hasPatroni',
+    'backups',
   ).describe('The output of recover.plan'),
   sent: distributed
     .optional()
@@ -41,6 +42,7 @@ export type RecoveryFigures = ReturnType<typeof figuresOf>
 
 export function figuresOf({
   choice,
+  plan,
   sent,
   snapshot,
   point = choice.point,
@@ -48,8 +50,9 @@ export function figuresOf({
   canReplaceLeases,
 }: RecoveryQuestion) {
   const { survey, way, host, path, bump } = choice
-  const manifest = [...survey.backups, ...(sent?.backups ?? [])].find((one) => one.sha256 === sent?.sha256)
-  const within = snapshot?.revision ?? choice.revision
+  const { sha256 } = sent ?? plan.backups[0] ?? {}
+  const manifest = [...survey.backups, ...(sent ?? plan).backups].find((one) => one.sha256 === sha256)
+  const within = snapshot?.revision ?? (choice.named && manifest ? manifest.revision : choice.revision)
   // After changes are applied to a snapshot, its own revision is lower than the cluster revision that it represents.
   const revision = way === 'survivor' ? choice.revision : (sent?.backups[0]?.revision ?? within)
   const isRead = snapshot !== undefined || (way === 'survivor' && path !== '')

@@ -14,7 +14,9 @@ export function consequencesForLeases(
   { mayLoseWrites, replacesLeases }: RecoveryFigures,
 ): FoundConsequence[] {
   const isRead = replaced.beganAt !== ''
-  const census = isRead ? replaced.census : (sent?.backups[0]?.leased ?? choice.survey.newestBackup.leased)
+  const census = isRead
+    ? replaced.census
+    : ((sent ?? plan).backups[0]?.leased ?? choice.survey.newestBackup.leased)
   const patroni = listed(census?.patroni ?? [], 5)
   if (!mayLoseWrites)
     return consequence(

@@ -8,6 +8,8 @@ import { directoryOf, type DestinationContext, readableAt } from '../backup/file
 import { type Backup, findBackups, readManifest } from '../backup/store.ts'
 import { cutOff, lacksHash, openSnapshot, type Packing } from '../backup/unpack.ts'
 import { problemsOf } from '../../common/problems.ts'
+import { type BackupView, viewOf } from '../backup/view.ts'
+import { Lineage } from '../backup/timeline.ts'
 
 /** A snapshot specified by an operator, with its manifest if there is one next to it. */
 export interface NamedSnapshot {
@@ -73,3 +75,6 @@ export const unknownAbout = ({ backup, isBare }: Pick<NamedSnapshot, 'backup' | 
     isBare &&
       'The snapshot has NO HASH (as with a copy of member/snap/db). Corruption may go undetected, and the latest writes of the source member may be missing.',
   )
+
+export const manifestViews = (backup: Backup | undefined): BackupView[] =>
+  backup ? [viewOf(backup, new Lineage([], backup.manifest.clusterId), '')] : []

@@ -14,11 +14,12 @@ import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { canRestore } from './can-restore.ts'
 import { type RecoveryChoice, recoveryChoice } from './choice.ts'
-import { unknownAbout } from './named-snapshot.ts'
+import { unknownAbout, manifestViews } from './named-snapshot.ts'
 import { placementSentences } from './sentences.ts'
 import { restoreToken } from './restore-stage.ts'
 import { noSavedSettings, savedSettings } from '../config/saved-settings.ts'
 import { endpointsOn } from '../dependents/endpoints.ts'
+import { backupView } from '../backup/view.ts'
 
 export const placement = z.strictObject({
   seats: z
@@ -54,6 +55,10 @@ export const placement = z.strictObject({
   snapshotUnknown: z
     .array(z.string())
     .describe('Warnings about what cannot be determined about the snapshot'),
+  backups: z
+    .array(backupView)
+    .default([])
+    .describe("Details from the snapshot's manifest; empty if there is none"),
   snapshotPlain: z
     .boolean()
     .describe('True if the snapshot can be verified in place: it is not packed and has a hash'),
@@ -109,6 +114,7 @@ export const recoverPlan = defineAction({
     const blank = {
       saved: noSavedSettings,
       newPrograms: [],
+      backups: [],
       snapshotUnknown: [],
       snapshotPlain: true,
       hosts: [],
@@ -157,6 +163,7 @@ export const recoverPlan = defineAction({
       newPrograms,
       saved: saved ?? noSavedSettings,
       snapshotUnknown: snapshot ? unknownAbout(snapshot) : [],
+      backups: manifestViews(snapshot?.backup).map((view) => ({ ...view, state: 'unread' as const })),
       snapshotPlain: snapshot?.packings.length === 0 && !snapshot.isBare,
       hosts: seats.map(({ host }) => host),
       endpointsBefore: endpointsOn(listed, Object.values(listed.members)),

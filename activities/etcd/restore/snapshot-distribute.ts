@@ -18,8 +18,7 @@ import {
   removeArgv,
 } from '../../host/files/shell-functions.ts'
 import type { Backup } from '../backup/store.ts'
-import { Lineage } from '../backup/timeline.ts'
-import { backupView, viewOf } from '../backup/view.ts'
+import { backupView } from '../backup/view.ts'
 import { allOf, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { hasRoom, measureSize } from '../../host/inspect/room.ts'
@@ -27,7 +26,7 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { findSnapshot, type NamedSnapshot, unknownAbout } from './named-snapshot.ts'
+import { findSnapshot, type NamedSnapshot, unknownAbout, manifestViews } from './named-snapshot.ts'
 import {
   noteSent,
   readSent,
@@ -141,7 +140,7 @@ export const snapshotDistribute = defineAction({
       : await copyOnSource(context, distribution)
     const output = {
       ...(await spread(context, first, distribution)),
-      backups: backup ? [viewOf(backup, new Lineage([], backup.manifest.clusterId), '')] : [],
+      backups: manifestViews(backup),
       hashed: !isBare,
       unknown: unknownAbout({ backup, isBare }),
     }
@@ -218,7 +217,13 @@ export async function spread(
   const directoryOn = (host: string) => directory(context.host(host), context)
   const digestOn = (host: string) => digestOf(context.host(host), `${directoryOn(host)}/${file}`)
   const others = to.filter((target) => target !== source.name)
-  const digest = digestOn(source.name)
+  // A copy that matches the manifest shows that its source does too, so the source is read only if necessary.
+  const expected = others.length > 0 ? backup?.manifest.sha256 : undefined
+  let ofSource = expected === undefined ? digestOn(source.name) : undefined
+  const isIdentical = async (target: string) => {
+    const found = await digestOn(target)
+    return found === expected || found === (await (ofSource ??= digestOn(source.name)))
+  }
   const copyTo = (target: string) =>
     copyAndCompare(
       {
@@ -232,9 +237,10 @@ export async function spread(
         onProgress: ({ phase, doneBytes: done, totalBytes: total }) =>
           context.progress({ text: `${target}: ${phase}`, done, total, unit: 'bytes' }),
       },
-      async () => (await digestOn(target)) === (await digest),
+      () => isIdentical(target),
     )
-  const [sha256] = await Promise.all([digest, ...others.map(copyTo)])
+  await Promise.all([ofSource, ...others.map(copyTo)])
+  const sha256 = (await ofSource) ?? expected ?? ''
   if (backup && backup.manifest.sha256 !== sha256)
     throw new ActionError(
       `${path} on ${backup.host} does not match its manifest (SHA-256 ${sha256}, expected ${backup.manifest.sha256}). Choose another backup.`,

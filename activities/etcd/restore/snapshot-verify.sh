@@ -12,9 +12,15 @@
 
 bin=$1 snapshot=$2 sha256=$3
 
-verify_snapshot "$snapshot" "$sha256"
-LC_ALL=C grep -aF storageVersion "$snapshot" | LC_ALL=C grep -aoE 'storageVersion3\.[0-9]+\.[0-9]+' |
-  sed 's/storageVersion/data /' | sort -u | tail -n 1 &
+told=$(verify_snapshot "$snapshot" "$sha256") || exit
+printf '%s\n' "$told"
+case $told in
+  *'"version":"3.'*) ;; # etcdutl 3.6 and later reports the storage version.
+  *)
+    LC_ALL=C grep -aF storageVersion "$snapshot" | LC_ALL=C grep -aoE 'storageVersion3\.[0-9]+\.[0-9]+' |
+      sed 's/storageVersion/data /' | sort -u | tail -n 1 &
+    ;;
+esac
 LC_ALL=C grep -aF '"peerURLs":' "$snapshot" | LC_ALL=C grep -aoE '"peerURLs":\[("[^"]{0,300}",?){1,9}\](,"isLearner":true)?,"name":"[^"]{1,200}"' |
   sed 's/.*"name":"\(.*\)"$/member \1/' | sort -u | head -n 50
 wait

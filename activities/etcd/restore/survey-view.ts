@@ -149,6 +149,7 @@ export const survey = z.strictObject({
     .array(text)
     .default([])
     .describe('The checks for copies with other writes that could not be completed'),
+  partial: z.boolean().default(false).describe('True if `defer` left a file unread'),
   unmounted: z.array(text).default([]).describe('Hosts of members whose data disk is not mounted'),
   startable: z.array(text).describe('Hosts of stopped members that still have their data and can be started'),
   backups: z.array(backupView).describe('Backups, newest first'),
@@ -207,6 +208,7 @@ export function completeSurvey(given: Values): Json {
     conflicts: [],
     historyUnknown: [],
     unmounted: [],
+    partial: false,
     differ: '',
     mendFirst: '',
     knownRevision: 0,

@@ -16,6 +16,8 @@ import { withHistory } from '../observe/history.ts'
 import { historyToRecover } from './lost-history.ts'
 import { lostCopies } from '../history/copy.ts'
 
+const mostBytes = 16 * 2 ** 20
+
 export const recoverSurvey = defineAction({
   name: 'recover.survey',
   title: 'assess damage',
@@ -27,6 +29,12 @@ export const recoverSurvey = defineAction({
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     verify: z.int().min(0).default(1).describe('Number of recent backups to verify by reading them in full'),
+    defer: z
+      .enum(['nothing', 'backups', 'all'])
+      .default('nothing')
+      .describe(
+        'Which files of over 16 MiB are left for a later survey. "all" includes the databases of stopped members',
+      ),
     compare: z
       .boolean()
       .default(false)
@@ -38,10 +46,14 @@ export const recoverSurvey = defineAction({
   example: { cluster: 'demo' },
   timeoutMs: 30 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
-  run: async ({ cluster: name, verify, compare }, given) => {
+  run: async ({ cluster: name, verify, compare, defer }, given) => {
     const cluster = clusterNamed(given.inventory, name)
     const context = askingEachHostOnce(given)
-    const observing = observe(context, cluster, { hash: false, details: false })
+    const observing = observe(context, cluster, {
+      hash: false,
+      details: false,
+      ...(defer === 'all' && { mostBytes }),
+    })
     const clusterId = observing.then((seen) => clusterOfMembers(seen.hosts))
     const [observed, listed] = await Promise.all([observing, readRepository(context, cluster, clusterId)])
     let seen = await withHistory({ context, cluster }, observed, listed, verify > 0)
@@ -57,7 +69,7 @@ export const recoverSurvey = defineAction({
     const found = lost ? preferring(listed, lost) : listed
     const hosts = seen.hosts.map(hostViewOf)
     const [{ backups, newest, unknown, unreadHosts }, compared] = await Promise.all([
-      describeBackups(context, found, verify),
+      describeBackups(context, found, verify, defer === 'nothing' ? Infinity : mostBytes),
       compare ? compareCopies({ context, cluster }, hosts) : { differ: '', unknown: [] },
     ])
     const point = await findLatestPoint(context, cluster, found, newest, { read: 'end' })

@@ -80,6 +80,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
           }
   return {
     lost: recoverable,
+    partial: newestBackup.state === 'unread' || seen.hosts.some(({ isDeferred }) => isDeferred),
     verdict,
     why,
     decision: findings[0]?.code ?? '',
@@ -249,7 +250,8 @@ function snapshotChoice({ newestBackup: newest, backups, point }: Kept, known: K
   const loss = [newest.clusterId, ''].includes(known.clusterId)
     ? lossText(behind, amount, known.whyRevisionUnknown)
     : lossText(0, '', foreign)
-  const loses = [`${since}.`, loss, ...rejected, ...(point?.problems ?? [])].join(' ')
+  const unread = newest.state === 'unread' ? ['The backup has not been verified yet.'] : []
+  const loses = [`${since}.`, loss, ...unread, ...rejected, ...(point?.problems ?? [])].join(' ')
   return { possible: true, host, path, revision, at: takenAt, loses }
 }
 

@@ -45,10 +45,20 @@ export async function readLocalPrograms(directory: string): Promise<Programs | u
   return Object.fromEntries(await Promise.all(present.map(measure)))
 }
 
+/** A run needs the digests three times. Any change to a file changes its inode or its ctime. Source: inode(7). */
+const digests = new Map<string, { readonly state: string; readonly digest: BinaryDigest }>()
+
 async function digestOf(path: string): Promise<BinaryDigest> {
+  const { ino, ctimeMs, size } = await stat(path)
+  const [state, known] = [`${ino} ${ctimeMs} ${size}`, digests.get(path)]
+  if (known?.state === state) return known.digest
+  const isSettled = Date.now() - ctimeMs > 2000
   const hash = createHash('sha256')
   for await (const part of createReadStream(path, { highWaterMark: 1024 * 1024 })) hash.update(part)
-  return { sha256: hash.digest('hex'), sizeBytes: (await stat(path)).size }
+  const digest = { sha256: hash.digest('hex'), sizeBytes: size }
+  // Timestamps are coarse, so a new file could change again unnoticed.
+  if (isSettled) digests.set(path, { state, digest })
+  return digest
 }
 
 /** The etcd binary in a directory on a host. */

@@ -130,11 +130,11 @@ async function checkData(
   // Without `enable-v2`, etcd 3.5 serves no v2 API (`serveClients` in server/embed/etcd.go).
   const v2IsOff =
     settings.length > 0 && settings.every(({ flag, value }) => flag !== 'enable-v2' || value === 'false')
-  return {
-    v2:
-      hop === '5 to 6' && !(again && v2IsOff) ? await readV2Content(host, { name, skipsCheck }, walDir) : '',
-    oldLog: ['5 to 6', '6 to 7'].includes(hop) && (await hasOldLog(host, flawForUpgrade(runs), walDir)),
-  }
+  const [v2, oldLog] = await Promise.all([
+    hop === '5 to 6' && !(again && v2IsOff) ? readV2Content(host, { name, skipsCheck }, walDir) : '',
+    ['5 to 6', '6 to 7'].includes(hop) && hasOldLog(host, flawForUpgrade(runs), walDir),
+  ])
+  return { v2, oldLog }
 }
 
 export const downgradeCheck = defineAction({

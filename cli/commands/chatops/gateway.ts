@@ -4,7 +4,7 @@ import { appManifest } from '../../../chatops/slack/manifest.ts'
 import { type Command, UsageError } from '../../command.ts'
 import { withInterrupt } from '../../interrupt.ts'
 
-const shared = `The bot also needs Temporal, the inventory and QUORATE_POLICY. Use the same policy as the workers. It must have a \`chat\` section and this
+const shared = `The bot also needs Temporal, the inventory and QUORATE_POLICY. Use the same policy as the workers. It must have \`allow\` or \`chat\`, and this
 gateway's key listed under \`signers\`. Optional settings:
   QUORATE_KEY               the gateway's key; generated on first start
   QUORATE_CHATOPS_WITHIN    time allowed for an answer (default 1h)
