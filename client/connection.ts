@@ -124,14 +124,14 @@ export async function freshPollers(connection: TemporalConnection): Promise<read
   return freshIdentities(pollers ?? [], Date.now())
 }
 
-/** Throws `Unreachable` if no worker is polling for runs, or if incompatible versions are. */
+/** Throws `Unreachable` if no worker is polling for runs, or if an incompatible version is. */
 export async function requireWorker(connection: TemporalConnection): Promise<void> {
   const { address, taskQueue } = connection
   const workers = await freshPollers(connection)
   const old = workers.filter(hasOldRules)
-  if (old.length > 0 && old.length < workers.length)
+  if (old.length > 0)
     throw new Unreachable(
-      `${mixedWorkersText(old, taskQueue)} A stopped worker is listed for up to ${pollerFreshSeconds} s. Nothing was started.`,
+      `${mixedWorkersText(old, taskQueue)} If you just did, try again in ${pollerFreshSeconds} s, when Temporal no longer lists it. Nothing was started.`,
     )
   if (workers.length > 0) return
   throw new Unreachable(

@@ -101,7 +101,7 @@ steps:
             - { kind: change, text: 'upgrade it to ${{ inputs.version }}.' }
             - kind: undo
               text: >-
-                ${{ inputs.cluster }} will then be at version ${{ steps.ready.clusterVersion }}, and only etcd-downgrade
+                etcd's cluster version will then be ${{ steps.ready.clusterVersion }}, and only etcd-downgrade
                 can undo that.
             - kind: note
               text: To return the other members to ${{ member.version }} now, reject this request and choose rollback.

@@ -102,8 +102,7 @@ export function judgeWorkers(
     const version = versionOfWorker(identity)
     const polled = `${identity} polled "${queue}" within the last 75 s`
     if (version === own) return ok(`${polled}.`)
-    if (hasOldRules(identity) && !identities.every(hasOldRules))
-      return problem(`${polled}.`, mixedWorkersText([identity], queue))
+    if (hasOldRules(identity)) return problem(`${polled}.`, mixedWorkersText([identity], queue))
     return version === undefined
       ? unknown(`${polled}, but does not report its version.`, `Upgrade it to Quorate ${own}.`)
       : warning(

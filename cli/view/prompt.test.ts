@@ -145,6 +145,13 @@ describe('what was decided meanwhile', () => {
   ])('%s', (_why, now, kind) => {
     expect(withRun(typing, now).kind).toBe(kind)
   })
+
+  test('the rest of a comment does not answer the next question', () => {
+    const next = run(failed, { waiting: { ...waiting, ask: 4 } })
+    const prompt = withRun(typing, next)
+    for (const key of ['r', 'b', 'q', 'enter', 'y']) expect(press(prompt, key, next)).toEqual({ prompt })
+    expect(press(press(prompt, 'escape', next).prompt, 'r', next).prompt.kind).toBe('typing')
+  })
 })
 
 describe('what is shown', () => {

@@ -6,7 +6,8 @@ import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 
 /** The state of the prompt below a run. `press` computes the next state and the effect of a key. */
 export type Prompt =
-  | { readonly kind: 'idle'; readonly said?: Said }
+  /** `wasTyping` ignores the rest of an interrupted comment, whose letters would otherwise choose decisions. */
+  | { readonly kind: 'idle'; readonly said?: Said; readonly wasTyping?: true }
   /** The user is typing an optional comment, or the text or value that the question requires. */
   | { readonly kind: 'typing'; readonly choice: PromptChoice; readonly text: string }
   /** The user is confirming a decision that is hard to undo. */
@@ -107,6 +108,7 @@ export function press(prompt: Prompt, key: Key, run: RunSnapshot): PromptUpdate 
   if (key === 'ctrl-c') return { prompt: idle, effect: { kind: 'leave' } }
   switch (prompt.kind) {
     case 'idle':
+      if (prompt.wasTyping) return { prompt: key === 'escape' ? idle : prompt }
       return chosen(key, run)
     case 'typing':
       return typed(prompt, key)
@@ -117,7 +119,7 @@ export function press(prompt: Prompt, key: Key, run: RunSnapshot): PromptUpdate 
   }
 }
 
-/** Cancels the prompt if the question has changed because another user has decided. */
+/** Cancels the prompt if the question has changed or another user has decided. */
 export function withRun(prompt: Prompt, run: RunSnapshot): Prompt {
   if (prompt.kind !== 'typing' && prompt.kind !== 'confirming') return prompt
   const { decision, bound } = prompt.choice
@@ -127,7 +129,8 @@ export function withRun(prompt: Prompt, run: RunSnapshot): Prompt {
   if (offered && stands) return prompt
   return {
     kind: 'idle',
-    said: { text: 'The run is no longer waiting for this decision.', bad: true },
+    wasTyping: true,
+    said: { text: 'The question has changed or closed, so nothing was sent. Press Esc.', bad: true },
   }
 }
 

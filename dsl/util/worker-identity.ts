@@ -15,7 +15,7 @@ export const versionOfWorker = (identity: string): string | undefined =>
 export const hasOldRules = (identity: string): boolean => /^0\.[0-3]\./.test(versionOfWorker(identity) ?? '')
 
 export const mixedWorkersText = (old: readonly string[], queue: string): string =>
-  `Task queue "${queue}" cannot be shared with workers older than 0.4.0, which can prune the only backups of lost writes and give locks back to former holders. Stop ${old.join(', ')}.`
+  `Task queue "${queue}" cannot be shared with workers older than 0.4.0, which can prune the only backups of lost writes and give locks back to former holders. Stop and upgrade ${old.join(', ')}.`
 
 /** A long poll lasts a minute, so any older poll must be from a worker that is gone. */
 export const pollerFreshSeconds = 75

@@ -62,6 +62,8 @@ steps:
               compare: ${{ inputs.choice.compare }}
               planes: ${{ inputs.choice.planes }}
           - set: { choice: '${{ steps.rechosen }}', point: '${{ steps.rechosen.point }}' }
+          - { id: revised, uses: recover.question, with: { canReplaceLeases: true } }
+          - { if: vars.asksEarly, call: etcd.ask-early, with: { question: '${{ steps.revised }}' } }
       - if: vars.point.path != "" && vars.point.changesPath == "" && !inputs.choice.planned # More changes may be available.
         steps:
           - id: point
@@ -126,6 +128,7 @@ steps:
           - id: leases
             uses: leases.replace
             with: { path: '${{ steps.sent.paths[inputs.plan.hosts[0]] }}', revision: '${{ steps.usable.revision }}' }
+            undo: snapshot.discard
           - set: { replaced: '${{ steps.leases }}' }
       - id: question
         uses: recover.question

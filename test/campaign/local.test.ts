@@ -121,7 +121,7 @@ test('after a kill and a Ctrl-C the same command finishes a move, and every comm
     first.child.kill('SIGKILL')
     await first.ended
     const listed = await local('runs', '--local')
-    expect(listed).toEqual(ends(0, /etcd-migrate-node-demo-\w+ +running/))
+    expect(listed).toEqual(ends(0, /etcd-migrate-node-demo-\w+ +etcd-2 is down; running/))
     expect(await local('plan', 'etcd-backup', '--local', '--cluster', 'demo')).toEqual(
       ends(5, /was\s+interrupted\.\s+Continue\s+it\s+with\s+`quorate\s+watch\s+\w+`/),
     )

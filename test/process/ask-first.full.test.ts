@@ -64,12 +64,14 @@ test('a damaged backup is found after the first question, and the older one need
   writeSync(file, 'damage', 2 ** 20)
   closeSync(file)
   const recovering = await run('etcd-recover', { way: 'snapshot', stable: '0s' })
-  expect((await waitingOf(recovering)).approval?.harm?.revision).toBe(newer['revision'])
+  const first = (await waitingOf(recovering)).approval
+  expect(first?.harm?.revision).toBe(newer['revision'])
+  expect(first?.consequences?.map(({ code }) => code)).toContain('needless-restore')
   await approve(recovering)
   const again = await secondQuestion(recovering)
   expect(again?.harm?.revision).toBe(older['revision'])
   expect(again?.consequences?.map(({ code }) => code)).toEqual(
-    expect.arrayContaining(['older-backup', 'needless-restore']),
+    expect.arrayContaining(['older-backup', 'needless-restore', 'not-verified']),
   )
   await approve(recovering)
   expect((await recovering.result()).outputs['lost']).toContain(`revision ${Number(older['revision'])},`)

@@ -30,6 +30,7 @@ withRelease('work that a worker of the last release began is finished by a worke
   let parked: Readonly<Record<'recovery' | 'incident' | 'backup', Parked>>
   let upgradedMs: number
   let besideOld: unknown
+  let clientOfOld: unknown
 
   beforeAll(async () => {
     world = await startReleasedWorld()
@@ -40,6 +41,7 @@ withRelease('work that a worker of the last release began is finished by a worke
     ])
     parked = { recovery, incident, backup }
     besideOld = await workerProcess(world.environment, world.directory).start().catch(String)
+    clientOfOld = await requireWorker(world.connection).catch((error: unknown) => error)
     await world.worker.stop()
     await backup.put('without-a-worker')
     upgradedMs = Date.now()
@@ -73,7 +75,8 @@ withRelease('work that a worker of the last release began is finished by a worke
     expect(() => process.kill(before[0] ?? 0, 0)).toThrow('ESRCH')
   })
 
-  test('a worker of today did not start beside it', () => {
+  test('a worker of today did not start beside it, and a client gave it no runs', () => {
+    expect(clientOfOld).toBeInstanceOf(Unreachable)
     expect(besideOld).toMatch(/ended at once.*cannot be shared.*quorate\/0\.3\.0/s)
   })
 

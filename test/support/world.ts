@@ -147,7 +147,11 @@ async function resultOf(handle: WorkflowHandle, client: Client): Promise<RunResu
     while (!ended.signal.aborted) {
       query = handle.query<RunStatus>('status').catch(() => undefined)
       const waiting = (await query)?.view.waiting
-      if (waiting) throw new Error(`The run waits: ${waiting.failure.summary}: ${waiting.failure.message}`)
+      if (waiting) {
+        const { failure, approval, ask } = waiting
+        const about = JSON.stringify([approval?.harm, approval?.consequences?.map(({ code }) => code)])
+        throw new Error(`The run waits: ${failure.summary}: ${failure.message}\nQuestion ${ask}: ${about}`)
+      }
       await sleep(1000, undefined, { ref: false })
     }
     return new Promise(() => undefined)

@@ -73,6 +73,17 @@ test.each<[EarlyWorld['answer'], string, string]>([
   expect((await play(answer, later)).story).toBe(story)
 })
 
+test.each<[EarlyWorld['answer'], string, string]>([
+  [['approve', 'after'], 'a', 'one two approve stop done'],
+  [['approve', 'during'], 'a', 'one approve two stop done'],
+  [['approve', 'after'], 'b', 'one withdrawn two approve stop done'],
+  [['approve', 'during'], 'b', 'one approve two approve stop done'],
+  [['reject', 'during'], 'b', 'one reject undo rolledBack'],
+])('%j with a second early question about %s: %s', async (answer, code, story) => {
+  const second = `${ask('revised', 5, code, ', early: true')}, ${change('two')}`
+  expect((await play(answer, ask('late', 5, code), {}, second)).story).toBe(story)
+})
+
 test('the question is shown while a step runs, and a rejection names it', async () => {
   const { end, world } = await play(['reject', 'during'], same)
   const running = world.views.find(({ steps }) =>

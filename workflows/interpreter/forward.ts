@@ -183,7 +183,8 @@ export class Forward implements Direction {
     const run = this.#run
     const failure: Failure = { ...notAnswered(approval), step: at.context.path, summary }
     const waiting = this.#approvalQuestion({ ...at, failure }, approval, true)
-    run.early = new EarlyQuestion(run, waiting, approval)
+    const takesBack = ['whatever the run has prepared since it asked', ...waiting.takesBack]
+    run.early = new EarlyQuestion(run, { ...waiting, takesBack }, approval)
     run.outline.mark(failure.step, { status: 'asking', note: '' })
     run.report(this.phase)
   }
@@ -198,8 +199,9 @@ export class Forward implements Direction {
 
   async #collectAnswer(early: EarlyQuestion, { step, context }: StepAt): Promise<void> {
     const run = this.#run
+    const isEarly = step.kind === 'approve' && step.early
     if (step.kind === 'approve' && !early.includes(questionOf(run, step, context))) await early.withdraw()
-    else if (isQuestion(step) || run.ports.mustContinueAsNew?.()) await early.closed
+    else if ((isQuestion(step) && !isEarly) || run.ports.mustContinueAsNew?.()) await early.closed
     if (early.isOpen) return
     run.early = undefined
     const { refusal, approval, waiting } = early

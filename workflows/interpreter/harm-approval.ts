@@ -43,9 +43,14 @@ export function needsPolicy({ ports, memory, locked }: Run, step: Step, { scope 
 }
 
 /** True if a step does not have to ask: the policy does not require it, or approvers have accepted all that it says. */
-export function isSettled({ ports, memory, locked }: Run, step: Step, { scope }: StepContext): boolean {
+export function isSettled(
+  { ports, memory, locked, early }: Run,
+  step: Step,
+  { scope }: StepContext,
+): boolean {
   if (step.kind !== 'approve' || !(step.whenRequired ?? step.consequences)) return false
-  if (step.early && !ports.decideEarly) return true
+  // An early question that does not include this one has already been withdrawn.
+  if (step.early && (!ports.decideEarly || early?.isOpen)) return true
   const isApproved = (harm: Harm | undefined) =>
     harm && memory.approved.some((approved) => covers(approved, harm))
   return orStepFailure(() => {

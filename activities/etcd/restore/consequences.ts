@@ -126,6 +126,14 @@ function ofRestore(asked: RecoveryQuestion, figures: RecoveryFigures): FoundCons
           `There is no rollback once the restored cluster serves requests.${withData ? ` The old data is kept on ${withData}.` : ''}`,
           withData ? 'No rollback, but the old data is kept.' : 'There is no rollback.',
         )),
+    ...consequence(
+      'problem',
+      'not-verified',
+      way === 'snapshot' &&
+        !asked.sent &&
+        'The snapshot is verified before it is used. If that reveals anything worse, the run stops or asks again.',
+      'The backup is not verified yet, so the run may ask again.',
+    ),
     ...notesOf(asked),
   ]
 }
@@ -159,7 +167,7 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning 
       !planned &&
         !choice.over &&
         survey.needless !== '' &&
-        `NOTHING NEEDS TO BE LOST if starting the members is enough. ${survey.because}`,
+        `NOTHING NEEDS TO BE LOST if starting the members is enough. ${survey.recommend === 'start' ? survey.because : survey.needless}`,
       'starting the members may be enough.',
     ),
     ...consequence(
@@ -261,10 +269,6 @@ function notesOf({ choice, plan, sent }: RecoveryQuestion): FoundConsequence[] {
       'If another member turns out to have newer data once all members have stopped, that data will be used instead.',
     'no-backup-first':
       planned && survey.lost && 'The cluster has lost quorum, so its current state cannot be backed up.',
-    'not-verified':
-      isSnapshot &&
-      !sent &&
-      'The snapshot is verified before it is used. If that reveals anything worse, the run stops or asks again.',
     'snapshot-unknown': isSnapshot && (sent?.unknown ?? plan.snapshotUnknown).join('\n'),
     'backups-rejected': isSnapshot && !named && !planned && survey.rejected.join('\n'),
     'users-replaced':

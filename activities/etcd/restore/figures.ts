@@ -40,6 +40,12 @@ export const recoveryQuestion = z.strictObject({
 export type RecoveryQuestion = z.output<typeof recoveryQuestion>
 export type RecoveryFigures = ReturnType<typeof figuresOf>
 
+/** The plan has the manifest of the first choice, which may have turned out to be damaged. */
+export const chosenBackup = (
+  { survey, host, path }: RecoveryQuestion['choice'],
+  plan: RecoveryQuestion['plan'],
+) => survey.backups.find((one) => one.host === host && one.path === path) ?? plan.backups[0]
+
 export function figuresOf({
   choice,
   plan,
@@ -50,7 +56,7 @@ export function figuresOf({
   canReplaceLeases,
 }: RecoveryQuestion) {
   const { survey, way, host, path, bump } = choice
-  const { sha256 } = sent ?? plan.backups[0] ?? {}
+  const { sha256 } = sent ?? chosenBackup(choice, plan) ?? {}
   const manifest = [...survey.backups, ...(sent ?? plan).backups].find((one) => one.sha256 === sha256)
   const within = snapshot?.revision ?? (choice.named && manifest ? manifest.revision : choice.revision)
   // After changes are applied to a snapshot, its own revision is lower than the cluster revision that it represents.

@@ -3,7 +3,7 @@ import { countOf } from '../../../dsl/util/text.ts'
 import { revivedLeases } from '../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
 import type { LeaseCensus } from '../leases/census.ts'
-import type { RecoveryFigures, RecoveryQuestion } from './figures.ts'
+import { type RecoveryFigures, type RecoveryQuestion, chosenBackup } from './figures.ts'
 
 const onHold =
   "its leader lock is taken over, its member, sync and failover keys are deleted, and it is paused until its servers have reported. A running primary keeps its role. Otherwise the server that has all rows is promoted, or nobody if that cannot be determined. Patroni's dynamic configuration reverts to the restored one."
@@ -16,7 +16,7 @@ export function consequencesForLeases(
   const isRead = replaced.beganAt !== ''
   const census = isRead
     ? replaced.census
-    : ((sent ?? plan).backups[0]?.leased ?? choice.survey.newestBackup.leased)
+    : ((sent ? sent.backups[0] : chosenBackup(choice, plan))?.leased ?? choice.survey.newestBackup.leased)
   const patroni = listed(census?.patroni ?? [], 5)
   if (!mayLoseWrites)
     return consequence(

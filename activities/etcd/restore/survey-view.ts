@@ -172,9 +172,7 @@ export const survey = z.strictObject({
     .enum(['start', 'survivor', 'snapshot', 'none'])
     .describe('"start": enough members still have their data and only need to be started'),
   because: text.describe('The reason for the recommendation'),
-  needless: text.describe(
-    'A warning against restoring if starting the members would be enough; "" otherwise',
-  ),
+  needless: text.describe('A warning against restoring if starting the members may be enough; "" otherwise'),
   unknown: z.array(text).describe('The checks that failed and why'),
   summary: text.describe('A multi-line summary for the approver'),
 })

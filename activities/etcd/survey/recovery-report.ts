@@ -111,10 +111,17 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     unmounted: seen.hosts.filter(isUnmounted).map(({ host }) => host),
     recommend,
     because,
-    needless: needlessRestore(recommend, because),
+    needless: needlessRestore(recommend, because) || mayBeNeedless(seen),
     unknown: [...kept.unknown],
     summary: summaryOf({ ...kept, hosts, why, survivor, snapshot, recommend, because }),
   }
+}
+
+function mayBeNeedless({ hosts, quorum }: Observation): string {
+  const withData = hosts.filter((host) => host.member !== '' && hostViewOf(host).data === 'there')
+  return withData.some(({ isDeferred }) => isDeferred) && withData.length * 2 > quorum.voters
+    ? 'Most members still have their data, which has not been read yet. etcd-inspect reads it.'
+    : ''
 }
 
 /** Chooses the source that loses the least data. A running member that was not read may have the newest data. */
