@@ -7,7 +7,7 @@ import { ownDirectory } from '../backup/store.ts'
 import { clusterIdOf, type TimelineRecord, timelineFile, timelineRecord } from '../backup/timeline.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { etcdHost } from '../host/etcd-host.ts'
-import { durableFunctions } from '../../host/files/shell-functions.ts'
+import { durableFunctions, plainName } from '../../host/files/shell-functions.ts'
 import { readClusterId } from '../backup/repository.ts'
 
 /** The point at which a new timeline branches off from its parent. */
@@ -52,7 +52,8 @@ export const timelineBegin = defineAction({
   run: async ({ cluster, hosts, branch, givenUp }, context) => {
     const write = async (name: string, timeline: TimelineRecord): Promise<string> => {
       const host = context.host(name)
-      const argv = ['sh', '-c', writeScript, 'timeline', ownDirectory(host), timelineFile(timeline)]
+      const words = [ownDirectory(host), timelineFile(timeline), plainName(name)]
+      const argv = ['sh', '-c', writeScript, 'timeline', ...words]
       const stdin = JSON.stringify(timeline)
       return (await host.job(jobKey(context), { argv, stdin }, { signal: context.signal })).stdout
     }
@@ -83,10 +84,10 @@ export const timelineBegin = defineAction({
   },
 })
 
-/** Writes stdin to a file and prints the file. Arguments: directory, file name. */
+/** Writes stdin to a file and prints the file. Arguments: directory, file name, host. Hosts can share the directory. */
 const writeScript = String.raw`${durableFunctions}
 umask 077
-make_directory "$1" && write_whole "$1/$2" && cat "$1/$2"
+make_directory "$1" && cat >"$1/$2.$3.new" && commit "$1/$2.$3.new" "$1/$2" && cat "$1/$2"
 `
 
 export const timelineCancel = defineAction({
