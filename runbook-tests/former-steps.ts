@@ -70,6 +70,9 @@ const added = new Set([
   'survivor.leases',
 ])
 
+/** The undo of `leases.replace` calls an action that older tests name. */
+const addedUndo = /\bprepared\/.*\/leases\/undo\//
+
 /** Omits the calls of added actions from a complete list, unless the list names them. */
 export function withoutAdded<Call extends Pick<ActionCall, 'action' | 'step'>>(
   calls: readonly Call[],
@@ -78,7 +81,8 @@ export function withoutAdded<Call extends Pick<ActionCall, 'action' | 'step'>>(
   const names = expected.flatMap((one) => (isRecord(one) ? Object.keys(one) : String(one)))
   return calls.filter(
     ({ action, step }) =>
-      !added.has(action) || names.some((name) => name === action || matchesStep(name, step)),
+      names.some((name) => matchesStep(name, step)) ||
+      (added.has(action) ? names.includes(action) : !addedUndo.test(step)),
   )
 }
 

@@ -36,7 +36,7 @@ steps:
       - set: { choice: '${{ steps.survivor }}' }
   - set: # A manifest has the figures, so the approver can read while the data is staged.
       asksEarly: ${{ inputs.plan.backups.size() > 0 && !inputs.approved && !inputs.choice.planned }}
-  - id: staging
+  - name: stage the data
     steps:
       - if: vars.asksEarly
         call: etcd.ask-early
