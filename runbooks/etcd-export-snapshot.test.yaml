@@ -4,22 +4,30 @@ inputs: { cluster: demo, time: 10m }
 given:
   backup.list: { workHost: worker }
   backup.point: { host: '@offsite', path: b1.age, revision: 900 }
-  snapshot.distribute: { paths: { worker: /work/b1 }, sha256: ab12 }
+  snapshot.distribute: { paths: { worker: /var/lib/quorate/b1 }, sha256: ab12 }
   snapshot.verify: { ok: true, revision: 800 }
-  changes.apply: { path: /work/later, keys: 40 }
+  changes.apply: { path: /var/lib/quorate/later, keys: 40 }
   snapshot.export:
-    { path: /work/e.db, sha256: cd34, revision: 1000000901, keys: 41, leasedKeys: 0, tokenPath: '', instructions: [] }
+    {
+      path: /var/lib/quorate/e.db,
+      sha256: cd34,
+      revision: 1000000901,
+      keys: 41,
+      leasedKeys: 0,
+      tokenPath: '',
+      instructions: [],
+    }
 
 tests:
   - name: the decrypted copy is exported and then removed
     expect:
-      changes: [snapshot.distribute, snapshot.export: { path: /work/b1, revision: 800 }, snapshot.discard]
-      outputs: { host: worker, path: /work/e.db }
+      changes: [snapshot.distribute, snapshot.export: { path: /var/lib/quorate/b1, revision: 800 }, snapshot.discard]
+      outputs: { host: worker, path: /var/lib/quorate/e.db }
 
   - name: later changes are applied first
     given: { backup.point: { changesPath: demo.changes } }
     expect:
-      changes: [snapshot.distribute, changes.apply, snapshot.export: { path: /work/later }, snapshot.discard]
+      changes: [snapshot.distribute, changes.apply, snapshot.export: { path: /var/lib/quorate/later }, snapshot.discard]
 
   - name: a failed export leaves no copy
     given: { snapshot.export: { fails: The disk is full. } }
