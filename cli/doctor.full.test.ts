@@ -76,7 +76,7 @@ test.each([
   [['1@a quorate/0.3.0'], ['problem']],
   [
     ['1@a quorate/0.4.0', '2@b quorate/0.5.0', '3@c'],
-    ['ok', 'warning', 'unknown'],
+    ['ok', 'warning', 'problem'],
   ],
 ])('the workers %j', (identities, states) => {
   expect(judgeWorkers(identities, 'quorate', '0.4.0').map(({ state }) => state)).toEqual(states)

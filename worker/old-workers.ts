@@ -25,8 +25,10 @@ export async function refuseOldWorkers(
     const { pollers } = await workflowService
       .describeTaskQueue({ namespace, taskQueue: { name } })
       .catch((error: unknown) => {
-        say(`Could not check for workers older than 0.4.0: ${messageOf(error)}`)
-        return { pollers: [] }
+        throw new Error(
+          `Cannot list the workers of task queue "${name}" in namespace "${namespace}": ${messageOf(error)}\nRun \`quorate doctor\` with the same settings.`,
+          { cause: error },
+        )
       })
     const old = freshIdentities(pollers ?? [], Date.now()).filter(
       (one) => hasOldRules(one) && isRunning(one) !== false,

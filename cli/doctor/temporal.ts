@@ -90,7 +90,7 @@ export function judgeWorkers(
   queue: string,
   own: string,
 ): readonly DoctorFinding[] {
-  const { ok, warning, problem, unknown } = findingsOf('workers')
+  const { ok, warning, problem } = findingsOf('workers')
   if (identities.length === 0)
     return [
       problem(
@@ -99,15 +99,12 @@ export function judgeWorkers(
       ),
     ]
   return identities.toSorted().map((identity) => {
-    const version = versionOfWorker(identity)
     const polled = `${identity} polled "${queue}" within the last 75 s`
-    if (version === own) return ok(`${polled}.`)
+    if (versionOfWorker(identity) === own) return ok(`${polled}.`)
     if (hasOldRules(identity)) return problem(`${polled}.`, mixedWorkersText([identity], queue))
-    return version === undefined
-      ? unknown(`${polled}, but does not report its version.`, `Upgrade it to Quorate ${own}.`)
-      : warning(
-          `${polled}, but its version differs from this CLI (${own}).`,
-          'Use the same version for all workers and CLIs.',
-        )
+    return warning(
+      `${polled}, but its version differs from this CLI (${own}).`,
+      'Use the same version for all workers and CLIs.',
+    )
   })
 }

@@ -26,6 +26,7 @@ export class EarlyQuestion {
       this.waiting = withCaveat(waiting, caveat)
       if (this.isOpen) run.report('running')
     }
+    // A failed check is a caveat too. Only a cancellation rejects.
     run.ports.checkCommands?.(approval.message)?.then(addCaveat, () => undefined)
   }
 
