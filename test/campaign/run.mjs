@@ -28,6 +28,7 @@ cases by number or by entry: QUORATE_ODD='7 20-30 mount-point,host-off,replace'.
 const atOnce = 2
 /** The part that runs all unit tests on a second version of Node. */
 const onOtherNode = 'unit-tests-on-other-node'
+const reporters = ['--reporters=default', '--reporters=./test/campaign/reporter.cjs']
 const kept = join(root, '.quorate/campaign.json')
 const say = (line) => process.stderr.write(`${line}\n`)
 
@@ -62,11 +63,15 @@ async function main(options) {
       say(`[${++begun}/${chosen.length}, ${minutes().toFixed(0)} min] ${part} …`)
       const [path, cases] = part.split('#')
       const files = part === onOtherNode ? testFiles().filter((file) => tierOf(file) === 'unit') : [path]
-      const { suites, ...counted } = await jest(`campaign-${worker}`, ['--runTestsByPath', ...files], {
-        say,
-        ...(part === onOtherNode && { node: otherNode(cacheDirectory()).program }),
-        environment: { ...environment, ...(cases && { QUORATE_ODD: cases }) },
-      })
+      const { suites, ...counted } = await jest(
+        `campaign-${worker}`,
+        [...reporters, '--runTestsByPath', ...files],
+        {
+          say,
+          ...(part === onOtherNode && { node: otherNode(cacheDirectory()).program }),
+          environment: { ...environment, ...(cases && { QUORATE_ODD: cases }) },
+        },
+      )
       campaign.done[part] = { ...total([counted]), seconds: Math.round(suites[0]?.seconds ?? 0) }
       // A rerun with a different seed must not overwrite the results of the interrupted campaign.
       if (options.only === undefined || known.seed === undefined || known.seed === seed) write(campaign)

@@ -33,7 +33,7 @@ describeOnHosts('a new cluster on bare hosts', () => {
     })
     resolver.learn(Object.fromEntries(bareHosts.map((host) => [host, world.lab.host(host).address])))
     serverName = world.lab.host('h5').address
-    await onEveryHost(`printf 'nameserver ${serverName}\\n' >/etc/resolv.conf`)
+    await onEveryHost(`printf 'nameserver ${serverName}\\n' >/etc/resolv.conf; sync`)
   })
   afterAll(() => world?.close())
   beforeEach(async () => {
