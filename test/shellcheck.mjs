@@ -1,6 +1,7 @@
 // Runs ShellCheck on all scripts. Without one on the PATH, it unpacks Debian's package into the cache, which needs no root.
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 
@@ -35,5 +36,19 @@ const scriptsIn = (directory) =>
 
 const given = process.argv.slice(2)
 const scripts = given.length > 0 ? given : ['.ci/run', ...['activities', 'lab'].flatMap(scriptsIn)]
-const { status } = spawnSync(await findShellcheck(), ['--format=gcc', ...scripts], { stdio: 'inherit' })
-process.exitCode = status ?? 1
+const program = await findShellcheck()
+
+// The check takes a minute or more, so it is not repeated for scripts that passed with the same version and settings.
+const inputs = [...scripts, '.shellcheckrc']
+  .filter(existsSync)
+  .map((path) => [path, readFileSync(path, 'utf8')])
+const version = String(spawnSync(program, ['--version']).stdout)
+const digest = createHash('sha256')
+  .update(JSON.stringify([version, scripts, inputs]))
+  .digest('hex')
+const passed = '.quorate/shellcheck-passed'
+if (!existsSync(passed) || readFileSync(passed, 'utf8') !== digest) {
+  process.exitCode = spawnSync(program, ['--format=gcc', ...scripts], { stdio: 'inherit' }).status ?? 1
+  mkdirSync('.quorate', { recursive: true })
+  if (process.exitCode === 0 && given.length === 0) writeFileSync(passed, digest)
+}

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
-import { walReader } from './wal-end.ts'
+import { checksum, walReader } from './wal-end.ts'
 
 const varint = (value: number): Buffer => {
   const bytes: number[] = []
@@ -22,8 +22,12 @@ const frame = (record: Buffer): Buffer => {
   head.writeBigUInt64LE(BigInt(record.length) | (padding === 0 ? 0n : BigInt(0x80 | padding) << 56n))
   return Buffer.concat([head, record, Buffer.alloc(padding)])
 }
+/** Builds a record, preceded by a checksum record from which its own checksum continues. */
 const record = (type: number, body: Buffer): Buffer =>
-  frame(Buffer.concat([field(1, type), field(2, 7), data(3, body)]))
+  Buffer.concat([
+    frame(Buffer.concat([field(1, 4), field(2, 7)])),
+    frame(Buffer.concat([field(1, type), field(2, checksum(7, body)), data(3, body)])),
+  ])
 const entry = (term: number, index: number, size = 10): Buffer =>
   record(2, Buffer.concat([field(1, 0), field(2, term), field(3, index), data(4, Buffer.alloc(size, 1))]))
 const state = (term: number, commit: number): Buffer =>
@@ -50,9 +54,9 @@ test('the last entry counts, even if a new leader has replaced entries before it
   expect(readIn(Buffer.concat(log), 50)).toEqual({ term: 3, index: 101, commit: 100 })
 })
 
-test('the log ends before an incomplete record', () => {
+test.each([28, 500])('the log ends before a record that was written up to byte %i', (from) => {
   const torn = entry(2, 101, 900)
-  torn.fill(0, 12)
+  torn.fill(0, from)
   expect(readIn(Buffer.concat([entry(2, 100), torn, zeros]), 64)).toEqual({ term: 2, index: 100, commit: 0 })
 })
 
@@ -78,4 +82,15 @@ test.each([
   const reader = walReader(path)
   reader.take(Buffer.concat([entry(2, 100), state(2, 100), entry(2, 101), entry(2, 102), ...later, zeros]))
   expect(reader.entries.map(({ term, index }) => `${term}/${index}`)).toEqual(kept)
+})
+
+test('the checksum is CRC-32C, continued across records', () => {
+  // RFC 3720, appendix B.4: 32 bytes of zeros.
+  expect(checksum(checksum(0, Buffer.alloc(12)), Buffer.alloc(20))).toBe(0x8a_91_36_aa)
+})
+
+test('a damaged entry is left out, and the later ones are kept', () => {
+  const reader = walReader(path)
+  reader.take(Buffer.concat([entry(2, 100), entry(2, 101, 900).fill(2, 500, 501), entry(2, 102), zeros]))
+  expect(reader.entries.map(({ index }) => index)).toEqual([100, 102])
 })

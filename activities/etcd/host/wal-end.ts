@@ -52,6 +52,7 @@ export function walReader(path: string) {
   const entries: WalEntry[] = []
   let rest = Buffer.alloc(0)
   let over = false
+  let crc = 0
   let end: WalEnd = { term: 0, index: indexBefore(path), commit: 0 }
   return {
     take(chunk: Buffer): boolean {
@@ -60,9 +61,12 @@ export function walReader(path: string) {
       while (!over) {
         const frame = frameAt(rest, at)
         if (frame === 'more') break
-        const next = frame === 'end' ? undefined : withRecord(end, frame.bytes, entries)
+        const record = recordOf(frame === 'end' ? noData : frame.bytes)
+        // A damaged record is skipped, because its contents would look like a write that no other member has.
+        const isDamaged = record.data !== undefined && checksum(crc, record.data) !== record.crc
+        const next = isDamaged ? end : withRecord(end, record, entries)
         if (frame === 'end' || next === undefined) over = true
-        else [end, at] = [next, frame.next]
+        else [end, at, crc] = [next, frame.next, record.crc]
       }
       rest = rest.subarray(at)
       return !over
@@ -70,6 +74,22 @@ export function walReader(path: string) {
     end: () => end,
     entries,
   }
+}
+
+type WalRecord = ReturnType<typeof recordOf>
+
+const castagnoli = Int32Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte
+  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82_f6_3b_78 : 0)
+  return crc
+})
+
+/** Continues the CRC-32C of the previous record. Source: etcd 3.4 to 3.7, `encoder.encode` in wal/encoder.go. */
+export function checksum(previous: number, data: Buffer): number {
+  let crc = ~previous
+  for (let at = 0; at < data.length; at++)
+    crc = (castagnoli[(crc ^ (data[at] ?? 0)) & 0xff] ?? 0) ^ (crc >>> 8)
+  return ~crc >>> 0
 }
 
 /** Returns the index that precedes a segment's first entry. The segment's name ends with the first entry's index. */
@@ -87,8 +107,7 @@ const noData = Buffer.alloc(0)
  * end of the log. An entry replaces those from its index on, and a snapshot from the leader replaces the uncommitted
  * ones. Source: etcd 3.6, `WAL.ReadAll` in server/storage/wal/wal.go; go.etcd.io/raft, `raftLog.restore`.
  */
-function withRecord(end: WalEnd, frame: Buffer, entries: WalEntry[]): WalEnd | undefined {
-  const { type, data } = recordOf(frame)
+function withRecord(end: WalEnd, { type, data }: WalRecord, entries: WalEntry[]): WalEnd | undefined {
   if (kinds.others.some((other) => other === type)) return end
   if (!data && type !== kinds.snapshot) return undefined
   const fields = fieldsOf(data ?? noData)

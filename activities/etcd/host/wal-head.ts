@@ -47,11 +47,15 @@ function frameLength(field: bigint): readonly [length: number, padding: number] 
   return [Number(field & 0xff_ffff_ffff_ffffn), top >= 0x80 ? top & 0x7 : 0]
 }
 
-/** Decodes the type and the data of a record. */
+/** Decodes a `walpb.Record`. */
 export function recordOf(frame: Buffer) {
   const fields = fieldsOf(frame)
   const data = fields.get(3)
-  return { type: fields.get(1), data: Buffer.isBuffer(data) ? data : undefined }
+  return {
+    type: fields.get(1),
+    crc: Number(fields.get(2) ?? 0),
+    data: Buffer.isBuffer(data) ? data : undefined,
+  }
 }
 
 /** Returns the varint and bytes fields of a protobuf message by number. Stops at a field of another type. */
