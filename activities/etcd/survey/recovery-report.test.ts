@@ -249,3 +249,17 @@ test('the summary names silent hosts of backups once, without their errors', () 
   expect(summary).toMatch(/\nCould not check the backups on h1\. There may be a newer backup there/)
   expect(summary).not.toContain('no route')
 })
+
+const unread: Host = { service: 'stopped', walEnd: data.walEnd, dataError: 'No answer.' }
+const deferred: Host = { ...unread, isDeferred: true }
+
+test.each<[string, Host, RegExp]>([
+  ['asks for no repair', deferred, /^The databases .* run etcd-inspect\.$/],
+  ['does not hide a failed read', unread, /Fix that first/],
+])('a database that is read after the question %s', (_what, other, because) => {
+  expect(judged([deferred, other, answering()])).toMatchObject({
+    partial: true,
+    recommend: 'none',
+    because: expect.stringMatching(because),
+  })
+})

@@ -68,7 +68,11 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const snapshot = snapshotChoice({ ...kept, backups: rivals }, known)
   const decision = verdict === 'no' ? undefined : decideRecovery(seen)
   const findings = decision ? [explain(decision.finding, findingContextOf(seen))] : []
-  const decided = sentences(findings[0]?.message, decision?.way === 'none' && findings[0]?.remedy.text)
+  const isPending =
+    findings[0]?.code === 'quorum-data-unknown' && hostsThat(seen, 'unknown').every((one) => one.isDeferred)
+  const decided = isPending
+    ? 'The databases of the stopped members have not been read yet. To get a recommendation, run etcd-inspect.'
+    : sentences(findings[0]?.message, decision?.way === 'none' && findings[0]?.remedy.text)
   const { recommend, because } =
     wanted && (decision?.way ?? 'restore') === 'restore'
       ? chooseHistory(usable, survivor, wanted.backups.includes(snapshot.path) ? snapshot : none)

@@ -68,7 +68,7 @@ describeOnHosts('etcd 3.7 is restored from a snapshot', () => {
       await untilLeaderless(world)
       acknowledged = new Map(client.acknowledged())
       const run = await world.start('etcd-recover', { cluster: 'demo', way: 'snapshot', stable: '1s' })
-      expect(await approve(run)).toMatch(/Recommended: start/)
+      expect(await approve(run)).toMatch(/NOTHING NEEDS TO BE LOST/)
       const { outputs } = await run.result()
       expect(outputs).toMatchObject({ way: 'snapshot', margin: 1, problems: [] })
       expect(outputs['clusterId']).not.toBe(outputs['clusterIdBefore'])
