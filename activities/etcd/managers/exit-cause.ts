@@ -17,7 +17,7 @@ export interface LastStart {
 }
 
 /** Analyzes the tail of etcd's log. Supports JSON, the console format, the plain format of 3.4 and systemd's lines. */
-export function judgeLog(log: string): LastStart {
+export function judgeLog(log: string, { ofFailedStart = false } = {}): LastStart {
   const starts = startsIn(log)
   const latest = starts.at(-1)
   if (!latest) return unknownExit('Its log is empty.')
@@ -28,6 +28,8 @@ export function judgeLog(log: string): LastStart {
   // In a crash loop, the latest start often has not yet reached the line where the earlier ones failed.
   if (last && earlier && isSameFailure(last, endOf(earlier)) && latest.length <= last.index)
     return described(last, true)
+  // The service manager may have restarted etcd before its log was read.
+  if (ofFailedStart && last && hasFailed(last)) return described(last, false)
   return described(troubleIn(latest) ?? { cause: 'noEnd', line: '' }, false)
 }
 

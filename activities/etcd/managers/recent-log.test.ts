@@ -26,5 +26,10 @@ test.each<[string, readonly string[], RegExp]>([
     [line('fatal', 'open /data: permission denied')],
     /does not have permission to access one of its files\. Its log says "open \/data: permission denied"\.$/,
   ],
+  [
+    'a failure after which the service manager has just restarted etcd',
+    [line('info', 'Running: '), line('fatal', 'tls: failed to parse private key'), line('info', 'Running: ')],
+    /Its log says "tls: failed to parse private key"/,
+  ],
   ['an empty log', [''], /^$/],
 ])('%s', (_what, lines, expected) => expect(explainLog(lines.join('\n'))).toMatch(expected))

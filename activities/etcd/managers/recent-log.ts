@@ -2,9 +2,9 @@ import { oneLine } from '../../../dsl/util/text.ts'
 import { etcdErrorCode, explainEtcd } from '../client/errors.ts'
 import { hasFailed, judgeLog, latestLines, messageIn } from './exit-cause.ts'
 
-/** Quotes and explains what went wrong in the latest start. Returns "" if nothing did. */
+/** Quotes and explains what went wrong, given the log since a start that failed. Returns "" if the log shows nothing. */
 export function explainLog(log: string): string {
-  const start = judgeLog(log)
+  const start = judgeLog(log, { ofFailedStart: true })
   if (hasFailed(start)) return `${start.text} ${wayOut(start.line)}`.trim()
   if (start.cause === 'stopped') return ''
   // `info` lines can contain phrases that would otherwise indicate a failure, such as "local server is not leader".

@@ -18,7 +18,7 @@ while [ "$steady" -lt 6 ]; do
   sleep 0.2 2>/dev/null || sleep 1
   case $(field "$name" '{{.State.Status}} {{.RestartCount}}') in
     "running $before") steady=$((steady + 1)) ;;
-    running*) fail "etcd crashed after starting, and docker keeps restarting it" ;;
+    running* | restarting*) fail "etcd crashed after starting, and docker keeps restarting it" ;;
     *) fail "etcd is not running after being started: $(field "$name" '{{.State.Status}}, exit code {{.State.ExitCode}} {{.State.Error}}')" ;;
   esac
 done
