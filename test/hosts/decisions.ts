@@ -1,21 +1,34 @@
 import { ApplicationFailure, WorkflowFailedError } from '@temporalio/client'
-import type { Waiting } from '../../workflows/contract/ports.ts'
+import type { StepView, Waiting } from '../../workflows/contract/ports.ts'
 import { growingHistory } from '../support/growing.ts'
 import { patienceMs, until } from '../support/until.ts'
 import { type Started, statusOf } from '../support/world.ts'
 
 const ended: ReadonlySet<string> = new Set(['done', 'failed', 'rolledBack', 'aborted', 'cancelled'])
 
+const slowSteps = (steps: readonly StepView[]): string =>
+  steps
+    .flatMap(({ step, status, startedMs = Date.now(), endedMs = Date.now() }) =>
+      endedMs - startedMs > 3000 ? `${step} (${status}, ${endedMs - startedMs} ms)` : [],
+    )
+    .join(', ')
+
 /** Waits until a run needs a decision and returns the details. Throws if the run finishes first. */
 export async function waitingOf(run: Started, timeoutMs = patienceMs): Promise<Waiting> {
   let waiting: Waiting | undefined
+  let steps: readonly StepView[] = []
   const isWaiting = async (): Promise<boolean> => {
     const { view } = await statusOf(run)
-    waiting = view.waiting
+    ;({ waiting, steps } = view)
     if (ended.has(view.phase)) throw await failureOf(run.handle)
     return waiting !== undefined
   }
-  await until('the run to wait for a person', isWaiting, timeoutMs, 100)
+  await until(
+    () => `the run to wait for a person. Its slow steps: ${slowSteps(steps)}`,
+    isWaiting,
+    timeoutMs,
+    100,
+  )
   if (waiting === undefined) throw new Error('The run no longer waits.')
   return waiting
 }
@@ -40,7 +53,7 @@ export async function begun(run: Started, step: string, timeoutMs = patienceMs):
       throw new Error(`The run waits before ${step}: ${view.waiting.failure.message}`)
     if (view.steps.some((each) => each.step.endsWith(step) && each.status !== 'pending')) return
   }
-  throw new Error(`The run ended before the step ${step}.`)
+  throw new Error(`The run ended before the step ${step}: ${await failureMessage(run)}`)
 }
 
 /**

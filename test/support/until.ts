@@ -8,7 +8,7 @@ export const patienceMs = 120_000
  * Without `everyMs`, pauses four times as long as the last poll took, up to 500 ms.
  */
 export async function until(
-  what: string,
+  what: string | (() => string),
   holds: () => boolean | Promise<boolean>,
   timeoutMs = patienceMs,
   everyMs?: number,
@@ -17,7 +17,8 @@ export async function until(
   for (;;) {
     const pollMs = Date.now()
     if (await holds()) return
-    if (Date.now() > deadline) throw new Error(`Waited ${timeoutMs} ms for ${what}.`)
+    if (Date.now() > deadline)
+      throw new Error(`Waited ${timeoutMs} ms for ${typeof what === 'string' ? what : what()}.`)
     await sleep(everyMs ?? Math.max(10, Math.min(4 * (Date.now() - pollMs), 500)))
   }
 }
