@@ -28,7 +28,7 @@ test('the run shows the difference, and restores the cluster from the member tha
   const undecided = await recover({})
   const { approval } = await waitingOf(undecided)
   expect(approval?.message).toMatch(
-    /have different data: at revision \d+, etcd-1 has \w+, etcd-2 has \w+\. .*To use another member's data, reject this/,
+    /have different data: at revision \d+, etcd-1 has \w+, etcd-2 has \w+\.\n.*To use another member's data, reject this/s,
   )
   await undecided.handle.executeUpdate('reject', { args: [{ by: 'ada', comment: 'look at the keys first' }] })
   await decide(undecided, 'rollback')

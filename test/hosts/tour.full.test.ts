@@ -150,7 +150,7 @@ describeOnHosts('a cluster on real hosts', () => {
       await world.lab.boot(dead)
       expect(await advice()).toMatch(new RegExp(`${dead} is back.*Fence it with etcd-fence-returned`))
       const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()
-      expect(outputs).toEqual({ fenced: [dead], away: [], written: [], rewritten: [] })
+      expect(outputs).toEqual({ fenced: [dead], away: [], written: [], rewritten: [], unchecked: [] })
       expect((await world.lab.run(dead, ['systemctl', 'start', 'etcd.service'])).code).not.toBe(0)
       expect(await advice()).not.toMatch(dead)
       await untilSound(world, names)

@@ -19,9 +19,11 @@ export async function scheduleAsWorker(
 ): Promise<() => Promise<readonly string[]>> {
   const service = client.workflowService
   const batch = randomUUID()
+  // Clients would start no runs while a poller without a version is listed.
+  const identity = 'stranger quorate/0.4.0'
   const poll = () =>
     client.withDeadline(Date.now() + 70_000, () =>
-      service.pollWorkflowTaskQueue({ namespace, taskQueue: { name: queue }, identity: 'stranger' }),
+      service.pollWorkflowTaskQueue({ namespace, taskQueue: { name: queue }, identity }),
     )
   let task = await poll()
   while (task.workflowExecution?.workflowId !== workflowId) task = await poll()

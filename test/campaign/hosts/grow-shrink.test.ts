@@ -34,7 +34,7 @@ describeOnHosts('growing and shrinking', () => {
         expect(plan).toMatch(
           /1\. add etcd-2 on h2: 1 to 2 of 2 voting members alive, quorum 2, no failures tolerated/,
         )
-        expect(await approve(run)).toMatch(/only member of demo.*Restart it\?/)
+        expect(await approve(run)).toMatch(/only member of demo.*restart it.*unavailable/s)
         return run.result()
       })
       expect(lost).toEqual([])

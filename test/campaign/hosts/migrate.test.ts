@@ -106,6 +106,7 @@ describeOnHosts('etcd-migrate-node on real hosts', () => {
         expect(await hostsFootprint(world)).toEqual(before)
       } finally {
         await mend()
+        await world.lab.flush('h4')
       }
       await untilSound(world, 3)
     })

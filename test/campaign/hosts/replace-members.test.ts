@@ -46,10 +46,10 @@ describeOnHosts('etcd-replace-members', () => {
       expect(await hostsFootprint(world)).toEqual(before)
     })
 
-    test('without a quorum the run refuses and names etcd-recover', async () => {
+    test('without quorum, the run refuses and names etcd-inspect', async () => {
       await Promise.all(['h2', 'h3'].map((host) => world.lab.stopEtcd(host)))
       const refused = await replace({ members: ['etcd-2', 'etcd-3'], hosts: ['h4', 'h5'] })
-      expect(await failureMessage(refused)).toMatch(/disaster recovery \(etcd-recover\)/)
+      expect(await failureMessage(refused)).toMatch(/requires disaster recovery.*Run etcd-inspect/)
       await Promise.all(['h2', 'h3'].map((host) => world.lab.startEtcd(host)))
       await untilSound(world, ['etcd-1', 'etcd-2', 'etcd-3'])
     })

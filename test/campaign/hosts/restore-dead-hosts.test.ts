@@ -84,6 +84,7 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
       away: [dead2],
       written: [],
       rewritten: [],
+      unchecked: [],
     })
     expect(
       await sh(world, dead1 ?? '', 'systemctl is-active etcd; ls -d /var/lib/etcd /var/lib/etcd.quorate-*'),

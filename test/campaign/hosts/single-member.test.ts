@@ -24,7 +24,7 @@ describeOnHosts('a cluster of one member', () => {
     const run = await world.start(runbook, { cluster: 'demo', soak: '500ms', ...inputs })
     await waitingOf(run)
     expect(await processId()).toBe(before)
-    expect(await approve(run)).toMatch(/demo has only one member\. It will be unavailable/)
+    expect(await approve(run)).toMatch(/demo has only one member\.\n.*It will be unavailable/s)
     await run.result()
     await untilSound(world, 1)
     expect(await processId()).not.toBe(before)

@@ -75,7 +75,7 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
     const [back = '', away = ''] = dead
     await world.lab.boot(back)
     const { outputs } = await (await run('etcd-fence-returned')).result()
-    expect(outputs).toEqual({ fenced: [back], away: [away], written: [], rewritten: [] })
+    expect(outputs).toEqual({ fenced: [back], away: [away], written: [], rewritten: [], unchecked: [] })
     expect(await sh(back, 'pidof etcd || echo none')).toBe('none')
     const writer = startApiWriter(world.lab, [back])
     await moreWrites(writer, 10)
