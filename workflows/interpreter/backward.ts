@@ -38,13 +38,19 @@ export class Backward implements Direction {
   async undoAll(entries: readonly UndoEntry[], tally: () => Tally): Promise<void> {
     this.#tally = tally
     this.#changed = false
-    const walker = new Walker(this.#run, this)
-    for (const entry of entries) {
-      const around = { ...partContext('undo', entry.context), scope: entry.context.scope.copy() }
-      this.#incompleteEntry = false
-      this.#run.outline.addSteps(entry.context.path, entry.steps, around)
-      if (walker.recall(entry.steps, around)) this.#noteUndone(entry)
-      else await this.#undo(entry, around)
+    const removals: (() => void)[] = []
+    try {
+      for (const entry of entries) {
+        const around = { ...partContext('undo', entry.context), scope: entry.context.scope.copy() }
+        this.#incompleteEntry = false
+        removals.push(this.#run.outline.addSteps(entry.context.path, entry.steps, around))
+        const walker = new Walker(this.#run, this)
+        if (!walker.recall(entry.steps, around)) await walker.walk(entry.steps, around)
+        this.#noteUndone(entry)
+      }
+    } catch (error) {
+      if (error instanceof RollbackWithdrawn) this.#withdraw(removals)
+      throw error
     }
   }
 
@@ -86,15 +92,11 @@ export class Backward implements Direction {
     throw rejected(approval, decision)
   }
 
-  async #undo(entry: UndoEntry, around: StepContext): Promise<void> {
-    const { context, steps } = entry
-    try {
-      await new Walker(this.#run, this).walk(steps, around)
-    } catch (error) {
-      if (error instanceof RollbackWithdrawn) this.#run.outline.removeSteps(context.path, steps, around)
-      throw error
-    }
-    this.#noteUndone(entry)
+  /** The next rollback starts over, also with the entries that this one skipped. */
+  #withdraw(removals: readonly (() => void)[]): void {
+    for (const remove of removals.toReversed()) remove()
+    this.undone.clear()
+    this.incomplete.clear()
   }
 
   #noteUndone({ context }: UndoEntry): void {

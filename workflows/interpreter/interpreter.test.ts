@@ -414,6 +414,30 @@ describe('a rollback', () => {
     expect(world.called).toEqual(['stop', 'run', 'last', 'run/undo/same', 'last'])
   })
 
+  test('that was withdrawn leaves no trace of the steps that it skipped', async () => {
+    const subject = program('skipped', [
+      undoneBy(uses('run', 'run'), uses('same', 'look.same')),
+      undoneBy(uses('stop', 'stop'), uses('start', 'start', {}, { skippable: true })),
+      uses('last', 'finish'),
+    ])
+    const answers = { last: ['failed'], 'stop/undo/start': ['refused'], 'run/undo/same': ['failed'] } as const
+    const after = (decision: 'retry' | 'rollback') =>
+      play(subject, {
+        answers,
+        decide: (_waiting, number) => (number === 1 ? 'rollback' : number === 2 ? 'skip' : decision),
+      })
+
+    const continued = await after('retry')
+    expect(continued.view?.steps.map(({ step, status }) => `${step} ${status}`)).toEqual([
+      'run done',
+      'stop done',
+      'last done',
+    ])
+    const repeated = await after('rollback')
+    expect(repeated.view?.steps.filter(({ step }) => step === 'stop/undo/start')).toHaveLength(1)
+    expect(repeated.end).toMatchObject({ tally: { unsure: ['finish'], undone: ['stop', 'run'] } })
+  })
+
   test('asks people if it fails later, and cannot be rolled back itself', async () => {
     const { end, world } = await play(guarded(), {
       answers: {

@@ -70,10 +70,16 @@ export class Outline {
     if (node) node.children = this.#nodesOf(steps, callee, node.view.depth + 1, node.place)
   }
 
-  addSteps(path: string, steps: readonly Step[], parent: StepContext): void {
+  /** Adds steps below a step. Returns a function that removes them and restores the step's status. */
+  addSteps(path: string, steps: readonly Step[], parent: StepContext): () => void {
     const node = this.#nodes.get(path)
-    if (node)
-      node.children = [...node.children, ...this.#nodesOf(steps, parent, node.view.depth + 1, node.place)]
+    if (!node) return () => undefined
+    const { children, view } = node
+    node.children = [...children, ...this.#nodesOf(steps, parent, view.depth + 1, node.place)]
+    return () => {
+      node.children = children
+      this.mark(path, { status: view.status })
+    }
   }
 
   /** Adds steps below a step, under a labeled header line. */
@@ -84,13 +90,6 @@ export class Outline {
     header.view = { ...header.view, status: 'running' }
     header.children = this.#nodesOf(steps, part, node.view.depth + 2, node.place)
     node.children = [...node.children, header]
-  }
-
-  removeSteps(path: string, steps: readonly Step[], parent: StepContext): void {
-    const node = this.#nodes.get(path)
-    if (!node) return
-    const removed = new Set(steps.map((step) => contextOf(step, parent).path))
-    node.children = node.children.filter((child) => !removed.has(child.view.step))
   }
 
   /**
