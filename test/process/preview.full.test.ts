@@ -5,6 +5,7 @@ import { catalogue } from '../../activities/catalogue.ts'
 import { previewAction } from '../../activities/engine/execute/preview.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { Preview } from '../../workflows/contract/plan.ts'
+import { campaignTest } from '../support/breadth.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { membersNow } from '../support/world.ts'
 import { etcdKind } from '../../activities/etcd/kind.ts'
@@ -85,6 +86,21 @@ describe('a preview changes nothing', () => {
       passes: false,
       why: expect.stringContaining('has not lost quorum'),
     })
+  })
+
+  campaignTest('that of an action with slow reads is incomplete, but not a refusal', async () => {
+    const stop = catalogue.get('service.stop')
+    if (!stop) throw new Error('There is no service.stop.')
+    const slow: typeof stop = {
+      ...stop,
+      prepare: (input) => ({ ...stop.prepare(input), run: () => new Promise(() => undefined) }),
+    }
+    const run = { id: 'plan', key: 'slow', runbook: 'test', hash: '', cluster: 'demo' }
+    const given = { cluster: 'demo', host: 'h2' }
+    const request = { run, step: 'slow', with: given, undo: false, quorum: 'kept' as const }
+    const { signal } = new AbortController()
+    const seen = await previewAction(slow, { action: stop.name, request }, lab.environment, signal)
+    expect(seen).toEqual({ guard: { passes: true }, changes: [], complete: false })
   })
 
   test('each plan proves a lost quorum once for all of its steps', async () => {

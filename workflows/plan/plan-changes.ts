@@ -45,7 +45,8 @@ export class PlanChanges {
         return this.#lines.addFailing(step, here, refusal, previewed, true)
       }
       notes.dependsOnEarlier(call.summary)
-    }
+    } else if (!preview.complete && preview.changes.length === 0)
+      notes.leaveOpen(`The commands for “${call.summary}”: its reads took too long for a plan.`)
     this.#hasStoppedAll ||=
       effect === 'disrupt' && !preview.guard && preview.model?.members.every(({ up }) => !up) === true
     const { there } = preview

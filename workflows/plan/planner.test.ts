@@ -266,6 +266,13 @@ describe('a plan ends at', () => {
     expect(asked.filter((line) => line.includes('never'))).toEqual([])
   })
 
+  test('a preview that ran out of time is left open, and refuses nothing', async () => {
+    const previews = { do: { changes: [], complete: false } }
+    const { verdict, open } = await play(program('p', [uses('a', 'do')]), { previews })
+    expect(verdict.kind).toBe('ready')
+    expect(open).toEqual(['The commands for “do”: its reads took too long for a plan.'])
+  })
+
   test('the details of a refused plan do not blame steps above', async () => {
     const stopped = { kind: 'refused', message: 'not here' } as const
     const planned = await play(program('p', [uses('a', 'do')]), { previews: { do: { stopped } } })

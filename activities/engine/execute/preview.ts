@@ -144,7 +144,7 @@ async function changesOf(previewing: Previewing): Promise<Omit<Preview, 'model'>
   const { changes } = record
   const known = { ...(guard && { guard }), changes }
   if (end.kind === 'abandoned' || (end.kind === 'failed' && changes.length > 0))
-    return { ...known, complete: prepared.oneChange === true }
+    return { ...known, complete: prepared.oneChange === true && changes.length > 0 }
   if (end.kind === 'failed') return { ...known, complete: false, stopped: stopped(action, end.error) }
   return { ...known, complete: true, ...(changes.length === 0 && { there: asJson(end.output) }) }
 }
@@ -191,7 +191,7 @@ type End =
 
 /**
  * Runs the action's code for at most `longestMs`. Gives up shortly after the first change, because the code may be
- * waiting for an effect that will never happen.
+ * waiting for an effect that will never happen. Running out of time is not a refusal: the run itself waits longer.
  */
 async function runUntilKnown({ prepared, context, record, recovery }: Previewing): Promise<End> {
   const running: Promise<End> = prepared
@@ -213,10 +213,7 @@ async function runUntilKnown({ prepared, context, record, recovery }: Previewing
   }
   const timeouts = [abandonAfter(longestMs), record.first.then(() => abandonAfter(afterFirstMs))]
   try {
-    const end = await Promise.race([running, ...timeouts])
-    if (end.kind !== 'abandoned' || record.changes.length > 0) return end
-    const message = `The action waited for more than ${longestMs / 1000} s before its first change.`
-    return { kind: 'failed', error: new ActionError(message) }
+    return await Promise.race([running, ...timeouts])
   } finally {
     timers.abort()
   }
