@@ -116,6 +116,26 @@ test('a token of a cluster with a longer log does not silence a member, nor hide
   }
 })
 
+test('such a token does not hide that a member has no leader', async () => {
+  const young = await startEtcd({ size: 1, spares: 1, token: 'young' })
+  const pool = createEtcdPool()
+  try {
+    await enableAuth(young)
+    const urls = `--peer-urls=${peerUrl(layoutOn(young.inventory, 'b'))}`
+    await etcdctl(young, '--user=root:secret', 'member', 'add', 'b', urls)
+    const layouts = { ...etcd.inventory.etcd, d: layoutOn(young.inventory, 'a') }
+    const both = pool.cluster({ ...etcd.inventory, etcd: layouts, auth })
+    await withPool(auth, async (at) => {
+      for (let entry = 0; entry < 50; entry++) await at('a').lengthenLog()
+    })
+    await both.endpoint('a').status()
+    await eventually(() => expect(both.endpoint('d').status()).rejects.toMatchObject({ code: 'noLeader' }))
+  } finally {
+    pool.close()
+    await young.end()
+  }
+})
+
 test('a call that etcd holds beyond its deadline has timed out, also if the worker was busy then', async () => {
   const channel = openChannel({ host: 'a', url: clientUrl(layoutOn(etcd.inventory, 'a')) })
   try {

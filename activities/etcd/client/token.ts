@@ -54,6 +54,7 @@ export function tokenKeeper(cluster: string, auth: ClientAuth, others: () => rea
  * in server/auth/simple_token.go). A restored cluster has a shorter log, so it neither accepts nor rejects an older
  * token. Therefore, once a short read has used half its timeout, the channel logs in again and also sends the read with
  * the new token. A restored cluster may also have an older password, in which case the login error is reported.
+ * So is a login's "no leader", because such a member holds the status until it has one.
  */
 export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
   return {
@@ -84,11 +85,12 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
       const renew = () => keeper.renew(channel, used, options)
       let refusal: unknown
       let timer: NodeJS.Timeout | undefined
-      const withNewToken = new Promise((resolve) => {
+      const withNewToken = new Promise((resolve, reject) => {
         const doubt = () =>
           renew().then(
             (token) => resolve(send(token)),
-            (error: unknown) => (refusal = error),
+            (error: unknown) =>
+              method === 'Status' && lacksLeader(error) ? reject(error) : (refusal = error),
           )
         if (used !== undefined && isShort(options) && onlyReads(method, request))
           timer = setTimeout(() => void doubt(), options.timeoutMs / 2)
@@ -116,6 +118,8 @@ function needsNewToken({ words, code }: EtcdError, used: string | undefined): bo
   if (code === 'tokenInvalid') return true
   return used === undefined && (words.includes('user name is empty') || code === 'permissionDenied')
 }
+
+const lacksLeader = (error: unknown): boolean => error instanceof EtcdError && error.code === 'noLeader'
 
 const answer = z.object({ token: z.string().min(1) })
 
