@@ -45,7 +45,10 @@ export const clusterHistory = z.strictObject({
 
 export type ClusterHistory = z.output<typeof clusterHistory>
 
-export const copyOf = ({ clusterId, revision = -1, log }: CopyEvidence, more: Partial<PlacedCopy>) =>
+export const copyOf = (
+  { clusterId, revision = -1, log }: CopyEvidence,
+  more: Partial<PlacedCopy> & Pick<PlacedCopy, 'kind'>,
+) =>
   blankOf(placedCopy, {
     clusterId,
     revision,
@@ -53,7 +56,11 @@ export const copyOf = ({ clusterId, revision = -1, log }: CopyEvidence, more: Pa
     ...more,
   })
 
-export const noHistory: ClusterHistory = { served: copyOf({ clusterId: '' }, {}), timeline: '', copies: [] }
+export const noHistory: ClusterHistory = {
+  served: copyOf({ clusterId: '' }, { kind: 'member' }),
+  timeline: '',
+  copies: [],
+}
 
 export const lostCopies = ({ copies }: ClusterHistory = noHistory): readonly PlacedCopy[] =>
   copies.filter(({ lost }) => lost)

@@ -1,10 +1,14 @@
 import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
+import { down, readable, sampleSurvey } from '../../../test/support/samples/survey.ts'
 import type { Backup } from '../backup/store.ts'
 import type { TimelineRecord } from '../backup/timeline.ts'
+import { noBackup } from '../backup/view.ts'
 import type { WalEntry, WalSegment } from '../host/wal-end.ts'
+import { withHistory } from '../observe/history.ts'
+import { reportRecovery } from '../survey/recovery-report.ts'
 import { compareLogs } from './compare-logs.ts'
-import { copyOf } from './copy.ts'
+import { copyOf, copyText, noHistory } from './copy.ts'
 import { expectedBackups } from './expected.ts'
 import { lostObservation } from './last-observation.ts'
 import { lostAmong } from './lost-backups.ts'
@@ -43,6 +47,28 @@ describe('logs', () => {
     const commit = first - 1 + `${text}|`.indexOf('|')
     return { entries, end: { term: 2, index: first - 1 + entries.length, commit } }
   }
+
+  test.each([
+    [11, 10, 'h1'],
+    [10, 11, 'h3'],
+  ])('of two stopped histories at revisions %i and %i, a recovery keeps %s', async (most, one, kept) => {
+    const stopped = (revision: number, text: string) => ({ ...readable({ revision }), segment: log(text) })
+    const sample = sampleSurvey({
+      spares: 0,
+      member: { 'etcd-1': down, 'etcd-2': down, 'etcd-3': down },
+      host: { h1: stopped(most, '.abcd'), h2: stopped(most, '.abcd'), h3: stopped(one, '.axyz') },
+    })
+    // Only the search for directories that were moved aside needs the hosts, and it may fail.
+    const scope = { cluster: 'demo', context: { inventory: { file: '', clusters: {} } } }
+    const found = { backups: [], timelines: [], unknown: [], silent: [] }
+    const seen = await withHistory(scope as never, sample, found, false)
+    expect(copyText(seen.history?.served ?? noHistory.served)).toMatch(`the data on ${kept} (revision 11`)
+    const none = { backups: [], newestBackup: noBackup, timeline: '', lineage: [], unreadHosts: [] }
+    expect(reportRecovery(seen, { ...none, differ: '', unknown: [] })).toMatchObject({
+      recommend: 'survivor',
+      survivor: { host: kept },
+    })
+  })
 
   const place = (copy: WalSegment, other: WalSegment) =>
     placeOf({ clusterId: 'a', log: compareLogs(copy, other) }, served, true)
@@ -137,6 +163,6 @@ test.each([
   [100, 0, 0],
   [200, 2000, 0],
 ])('an observation of revision %i, in a timeline since %i, shows %i losses', (revision, sinceMs, count) => {
-  const last = copyOf({ clusterId: 'a', revision }, { at: new Date(1000).toISOString() })
+  const last = copyOf({ clusterId: 'a', revision }, { kind: 'member', at: new Date(1000).toISOString() })
   expect(lostObservation(last, served, sinceMs)).toHaveLength(count)
 })

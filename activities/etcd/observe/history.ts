@@ -124,7 +124,7 @@ async function whileServing(
   const partsAt = suspects.find((one) => one.log?.mayHaveWrites)?.log?.partsAt ?? 0
   const keys = latestKeys(log?.entries.filter(({ index }) => index >= partsAt) ?? [])
   const where = { host: serving.name, path: own?.path ?? serving.layout.dataDir }
-  return { timeline, copies, served: copyOf(served, { ...where, at, keys, place: 'same' }) }
+  return { timeline, copies, served: copyOf(served, { ...where, kind: 'member', at, keys, place: 'same' }) }
 }
 
 /** Compares everything with the most advanced data of the cluster that most members belong to. */
@@ -170,7 +170,7 @@ async function withoutQuorum(
   return {
     copies,
     timeline: lineageIn(found, served.clusterId).eras[0]?.id ?? '',
-    served: copyOf(served, { host: best.host, path: best.path, keys, place: 'same' }),
+    served: copyOf(served, { kind: 'member', host: best.host, path: best.path, keys, place: 'same' }),
   }
 }
 

@@ -31,8 +31,7 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
     .map(({ host }) => host)
   const restorable = copies.length > 0
   const overtaken = restorable && unmounted.length === 0 && copies.every((one) => one.overtaken)
-  // The data directory of a managed cluster may be unknown.
-  const served = copyText({ ...history.served, at: '', ...(seen.managed && { kind: 'member' }) })
+  const served = copyText({ ...history.served, at: '' })
   const aside = movedAside(history).map(copyText)
   const evidence = {
     aside,

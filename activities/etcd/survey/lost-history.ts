@@ -27,8 +27,7 @@ export function conflictsOf(seen: Observation): RecoverySurvey['conflicts'] {
   const members = copies.filter(
     (one) => one.kind === 'member' && (hasOwnWrites(one) || one.place === 'unknown'),
   )
-  const own =
-    historyToRecover(seen) && served.host !== '' ? [{ ...served, kind: 'member' as const, at: '' }] : []
+  const own = historyToRecover(seen) && served.host !== '' ? [{ ...served, at: '' }] : []
   const followers = seen.etcd.split
     ? []
     : seen.etcd.members.filter(({ healthy, host }) => healthy && host !== served.host)
