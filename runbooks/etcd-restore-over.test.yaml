@@ -57,6 +57,16 @@ tests:
     given: { recover.survey: { hosts: [{ host: host-1, reachable: false, answers: true }] } }
     expect: { end: failed, message: SSH cannot reach it, changes: [] }
 
+  - name: a running member that turns out to be older than the backup is not used
+    given:
+      recover.survey:
+        recommend: survivor
+        survivor: { possible: true, host: host-1, revision: 0 }
+        byHost: { host-1: { member: etcd-1, memberId: a1, revision: 1, readable: true } }
+      survivor.try: { memberId: a1, revision: 1, path: /tmp/copy.db }
+    decide: [approve]
+    expect: { end: waiting, message: The newest valid backup is at revision 100, never: [dir.setAside] }
+
   - name: there is one source
     inputs: { host: host-1, way: snapshot }
     expect: { end: failed, message: not both, changes: [] }

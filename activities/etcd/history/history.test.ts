@@ -12,6 +12,7 @@ import { copyOf, copyText, noHistory } from './copy.ts'
 import { expectedBackups } from './expected.ts'
 import { lostObservation } from './last-observation.ts'
 import { lostAmong } from './lost-backups.ts'
+import { placeMember } from './member-data.ts'
 import { type CopyEvidence, placeOf } from './place.ts'
 
 const served = { clusterId: 'a', revision: 100, term: 5 }
@@ -30,6 +31,15 @@ test.each<[string, Partial<CopyEvidence>, string, string]>([
 ])('%s', (_, evidence, ...places) => {
   const copy = { clusterId: 'a', ...evidence }
   expect([placeOf(copy, served), placeOf(copy, served, true)]).toEqual(places)
+})
+
+test.each([
+  [1, false],
+  [2, true],
+  [undefined, true],
+])('a member with the ID of a lost backup, and a log that ends in term %s, is lost: %s', (term, lost) => {
+  const data = { clusterId: 'b', host: 'h1', path: '/data', memberId: '1', wal: '/wal', term }
+  expect(placeMember(data, served, [copyOf({ clusterId: 'b' }, { kind: 'backup' })]).lost).toBe(lost)
 })
 
 describe('logs', () => {

@@ -40,7 +40,8 @@ export function isGivenUp(found: Backups, { clusterId }: HistoryPoint, data: Hos
 
 /**
  * Places a member's data. `lost` lists the backups that the cluster no longer continues. The writes of a member that
- * formed a cluster of its own were never this cluster's, so they do not count as lost.
+ * formed a cluster of its own were never this cluster's, so they do not count as lost. Nor does data whose log ends
+ * in term 1: it has never had a leader.
  */
 export function placeMember(data: HostData, served: HistoryPoint, lost: readonly PlacedCopy[]): PlacedCopy {
   const { host, path, memberId, clusterId, log } = data
@@ -54,6 +55,6 @@ export function placeMember(data: HostData, served: HistoryPoint, lost: readonly
     path,
     memberId,
     place,
-    lost: wasServed && hasOwnWrites({ place }),
+    lost: wasServed && data.term !== 1 && hasOwnWrites({ place }),
   })
 }

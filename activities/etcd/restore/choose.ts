@@ -114,6 +114,9 @@ function chooseSurvivor({ choice, survey: { byHost, ...survey }, tried }: z.outp
   const host = named ? choice.host : survey.survivor.host
   const { member = '', memberId, revision = 0, readable, why } = byHost[host] ?? {}
   const backup = survey.newestBackup
+  const isOwn = !named && backup.ownership === 'own' && backup.clusterId === tried?.clusterId
+  // A survivor that etcd-restore-over fixed at revision 0 was running, and is compared with the backup only now.
+  const saved = isOwn ? backup.revision : named && choice.revision === 0 ? choice.survey.snapshot.revision : 0
   const returned = survey.hosts.filter(
     (one) => one.data === 'there' && choice.survey.unreachable.includes(one.host),
   )
@@ -125,11 +128,9 @@ function chooseSurvivor({ choice, survey: { byHost, ...survey }, tried }: z.outp
     tried &&
       (tried.memberId !== memberId || tried.revision < revision) &&
       `The copy of the data on ${host} started with revision ${tried.revision} and member ID ${tried.memberId}, but the original has ${revision} and ${memberId}. Do not use this copy. Use ${restoreBackup(choice)} instead.`,
-    !named &&
-      backup.ownership === 'own' &&
-      backup.clusterId === tried?.clusterId &&
-      backup.revision > tried.revision &&
-      `The newest valid backup is at revision ${backup.revision}, but the data of ${member} is only at ${tried.revision}. Restore the backup with ${restoreBackup(choice)}. To use this data anyway, run etcd-restore-survivor with host=${host}.`,
+    tried &&
+      saved > tried.revision &&
+      `The newest valid backup is at revision ${saved}, but the data of ${member} is only at ${tried.revision}. Restore the backup with ${restoreBackup(choice)}. To use this data anyway, run etcd-restore-survivor with host=${host}.`,
   ].filter((problem) => typeof problem === 'string')
   if (problems.length > 0) throw new RefusedError(problems.join(' '), { code: 'restore-impossible' })
   const copy = tried && { path: tried.path, revision: tried.revision, keys: tried.keys }
