@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals'
+import { expect, jest, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
 import { checksum, walReader } from './wal-end.ts'
 
@@ -93,4 +93,15 @@ test('a damaged entry is left out, and the later ones are kept', () => {
   const reader = walReader(path)
   reader.take(Buffer.concat([entry(2, 100), entry(2, 101, 900).fill(2, 500, 501), entry(2, 102), zeros]))
   expect(reader.entries.map(({ index }) => index)).toEqual([100, 102])
+})
+
+test('a damaged length does not make the reader copy the segment again for every chunk', () => {
+  const [reader, concat] = [walReader(path), jest.spyOn(Buffer, 'concat')]
+  try {
+    reader.take(Buffer.alloc(8, 0x11))
+    for (let chunk = 0; chunk < 100; chunk++) reader.take(zeros)
+    expect(concat).toHaveBeenCalledTimes(1)
+  } finally {
+    concat.mockRestore()
+  }
 })

@@ -28,10 +28,6 @@ export interface WalSegment {
   readonly entries: readonly WalEntry[]
 }
 
-/** Reads the end of the WAL in a directory. Throws `ActionError` if there is no WAL. */
-export const readWalEnd = async (host: RemoteHost, log: string, signal: AbortSignal): Promise<WalEnd> =>
-  (await readWalSegment(host, log, signal)).end
-
 /** Reads the segment that is closest to an index, by default the newest. Throws `ActionError` if there is no WAL. */
 export async function readWalSegment(
   host: RemoteHost,
@@ -50,17 +46,25 @@ export async function readWalSegment(
 /** Parses a segment in chunks. `take` returns false after the last record. */
 export function walReader(path: string) {
   const entries: WalEntry[] = []
-  let rest = Buffer.alloc(0)
+  let chunks: Buffer[] = []
+  let missing = 0
   let over = false
   let crc = 0
   let end: WalEnd = { term: 0, index: indexBefore(path), commit: 0 }
   return {
     take(chunk: Buffer): boolean {
-      rest = Buffer.concat([rest, chunk])
+      chunks.push(chunk)
+      missing -= chunk.length
+      // Chunks are joined only for a whole frame, because a damaged length can span the rest of the segment.
+      if (missing > 0) return true
+      const rest = Buffer.concat(chunks)
       let at = 0
       while (!over) {
         const frame = frameAt(rest, at)
-        if (frame === 'more') break
+        if (typeof frame === 'number') {
+          missing = frame
+          break
+        }
         const record = recordOf(frame === 'end' ? noData : frame.bytes)
         // A damaged record is skipped, because its contents would look like a write that no other member has.
         const isDamaged = record.data !== undefined && checksum(crc, record.data) !== record.crc
@@ -68,7 +72,7 @@ export function walReader(path: string) {
         if (frame === 'end' || next === undefined) over = true
         else [end, at, crc] = [next, frame.next, record.crc]
       }
-      rest = rest.subarray(at)
+      chunks = [rest.subarray(at)]
       return !over
     },
     end: () => end,

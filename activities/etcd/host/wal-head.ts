@@ -29,16 +29,18 @@ function metadataIn(head: Buffer): Buffer | undefined {
   return undefined
 }
 
-/** Returns the frame at an offset, `more` if the buffer ends within the frame, or `end` if the log ends here. */
+/** Returns the frame at an offset, the number of its bytes that the buffer lacks, or `end` if the log ends here. */
 export function frameAt(
   segment: Buffer,
   at: number,
-): { readonly bytes: Buffer; readonly next: number } | 'more' | 'end' {
-  if (at + 8 > segment.length) return 'more'
+): { readonly bytes: Buffer; readonly next: number } | number | 'end' {
+  if (at + 8 > segment.length) return at + 8 - segment.length
   const [length, padding] = frameLength(segment.readBigUInt64LE(at))
   if (length === 0) return 'end'
-  if (at + 8 + length + padding > segment.length) return 'more'
-  return { bytes: segment.subarray(at + 8, at + 8 + length), next: at + 8 + length + padding }
+  const next = at + 8 + length + padding
+  return next > segment.length
+    ? next - segment.length
+    : { bytes: segment.subarray(at + 8, at + 8 + length), next }
 }
 
 /** Decodes the length field. If the highest bit is set, the top byte contains the length of the padding. */

@@ -5,7 +5,7 @@ import { hostsOf } from '../client/pool.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
-import { readWalEnd } from '../host/wal-end.ts'
+import { readWalSegment } from '../host/wal-end.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { isContinued, type LeftoverFacts, type LiveCluster, whyNeeded } from './judge.ts'
 import { readLeftovers } from './read.ts'
@@ -114,7 +114,7 @@ async function readHost(
       const wasRemoved = holds?.identity !== undefined && (await hasRemovedMember(runs, run))
       const decides =
         holds?.identity !== undefined && live.healthy && !isContinued({ holds, wasRemoved }, live)
-      const end = decides ? await attempt(() => readWalEnd(remote, holds.log, context.signal)) : undefined
+      const log = decides && (await attempt(() => readWalSegment(remote, holds.log, context.signal)))
       return {
         ...entry,
         host: name,
@@ -124,7 +124,7 @@ async function readHost(
         isOfOpenRun: openHere.includes(run) || (isBusy && (run === '' || kind === 'programs')),
         holds,
         wasRemoved,
-        end: end && 'value' in end && end.value.term > 0 ? end.value : undefined,
+        end: log && 'value' in log && log.value.end.term > 0 ? log.value.end : undefined,
       }
     })
   return { found: await Promise.all(found), openHere }

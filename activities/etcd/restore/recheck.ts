@@ -3,7 +3,7 @@ import { attempt } from '../../common/failure.ts'
 import { memberOn } from '../../common/look-up.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { hasData, readDataDirectories } from '../host/data-directories.ts'
-import { readWalEnd } from '../host/wal-end.ts'
+import { readWalSegment } from '../host/wal-end.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 import { askStatus } from '../backup/member-status.ts'
 
@@ -55,7 +55,7 @@ async function lookAt(
   if (status?.clusterId === clusterId) return { ...seen, sign: later(status.raftIndex) }
   const { inPlace } = directories
   if (inPlace?.identity?.clusterId !== clusterId) return seen
-  return { ...seen, sign: later((await readWalEnd(host, inPlace.log, context.signal)).commit) }
+  return { ...seen, sign: later((await readWalSegment(host, inPlace.log, context.signal)).end.commit) }
 }
 
 const newerEntries = (count: number): string => `${count} newer ${count === 1 ? 'entry' : 'entries'}`
