@@ -23,6 +23,7 @@ test.each([
   ['/w/restore/KEY.h1.scratch', 'snapshot'],
   ['/w/backups/demo-survivor-h1-KEY.db', 'snapshot'],
   ['/w/restore/KEY.h1.sent', 'other'],
+  ['/w/throwaway/KEY.tried.try.log', 'other'],
   ['/w/database_var_lib_etcd.quorate-KEY', 'other'],
   ['/pki/peer.key.quorate-KEY', 'key'],
   ['/pki/peer.key.quorate-new-KEY', 'key'],

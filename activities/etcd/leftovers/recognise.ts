@@ -58,7 +58,7 @@ export function recogniser(originals: Originals): (path: string) => Recognised |
     ['programs', String.raw`${literal(versionsDir)}/[\d.]+\.quorate-${key}-[^/]+`],
     ['other', String.raw`${work}/(?:restore/|keys/|new-[^/]+-)${key}(?:\.[^/]+\.(?:sent|json))?`],
     ['other', String.raw`${work}/database_[^/]+\.quorate-${key}`],
-    ['other', String.raw`${work}/transfers/s?[\da-f]{12}`],
+    ['other', String.raw`${work}/(?:transfers/s?[\da-f]{12}|throwaway/${key}\.[^/]+)`],
   ]
   const compiled = patterns.map(([kind, source]) => [kind, new RegExp(`^${source}$`)] as const)
   return (path) => {

@@ -112,6 +112,8 @@ export function changesBetween(before: EndState, after: EndState): EndState {
 const keptByRollback = [
   // Copies of data and staged binaries are never deleted by a rollback, but by etcd-clean-up.
   /^\w+ \/var\/lib\/(etcd\.quorate-RUN|quorate\/database_var_lib_etcd\.quorate-RUN)/,
+  // So are the PID file and the log of a temporary etcd.
+  /^\w+ \/var\/lib\/quorate\/throwaway($|\/RUN\.)/,
   // The note of a stop is ignored once the member's data has changed.
   /^\w+ \/var\/lib\/quorate\/stopped_/,
   // A spare may keep empty directories, and is fenced if it was about to start.
