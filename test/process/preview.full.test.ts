@@ -65,7 +65,9 @@ describe('a preview changes nothing', () => {
   test.each(effects.map(({ name, example }) => [name, example] as const))('%s', async (name, example) => {
     const seen = await preview(name, onLab(example))
     expect(seen.stopped?.message ?? '').not.toContain('bug in Quorate')
-    expect(seen.changes.length > 0 || seen.stopped !== undefined || seen.there !== undefined).toBe(true)
+    // The promotion waits for its learner to start, so its changes stay unknown.
+    const isKnown = seen.changes.length > 0 || seen.stopped !== undefined || seen.there !== undefined
+    expect(isKnown).toBe(name !== 'etcd.member.promote')
   })
 
   test('that of a stop contains the command and the result of the guards', async () => {

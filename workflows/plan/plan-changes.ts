@@ -46,7 +46,7 @@ export class PlanChanges {
       }
       notes.dependsOnEarlier(call.summary)
     } else if (!preview.complete && preview.changes.length === 0)
-      notes.leaveOpen(`The commands for “${call.summary}”: its reads took too long for a plan.`)
+      notes.leaveOpen(`The commands for “${call.summary}”: it is waiting for a response or a condition.`)
     this.#hasStoppedAll ||=
       effect === 'disrupt' && !preview.guard && preview.model?.members.every(({ up }) => !up) === true
     const { there } = preview

@@ -270,7 +270,7 @@ describe('a plan ends at', () => {
     const previews = { do: { changes: [], complete: false } }
     const { verdict, open } = await play(program('p', [uses('a', 'do')]), { previews })
     expect(verdict.kind).toBe('ready')
-    expect(open).toEqual(['The commands for “do”: its reads took too long for a plan.'])
+    expect(open).toEqual(['The commands for “do”: it is waiting for a response or a condition.'])
   })
 
   test('the details of a refused plan do not blame steps above', async () => {
