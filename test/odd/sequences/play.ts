@@ -30,7 +30,7 @@ export async function playSequence(operator: Operator, sequence: Sequence, story
 
 async function play(site: Site, { accidents, password }: Sequence, story: string[]): Promise<void> {
   const { operator, witness } = site
-  await prepare(site)
+  const inOldState = await prepare(site)
   const backedUp = [...witness.acknowledged]
   await witness.writeSome(3)
   for (const { happen } of accidents) {
@@ -45,7 +45,13 @@ async function play(site: Site, { accidents, password }: Sequence, story: string
   if (story.length > 0 && accidents.every(({ harmless }) => harmless))
     throw new Error('A healthy cluster got advice.')
   const sight = await witness.until('a healthy cluster', (seen) => whyUnhealthy(seen) === undefined)
-  const essential = lostWrites(backedUp, sight)
+  // Members that went back to the old state can collect more writes than the backup has. Only one of the two histories
+  // can be restored, and the longer one loses less.
+  const keptLongerHistory =
+    !story.some((step) => step.includes('etcd-accept-loss')) &&
+    approved.some(({ message }) => message.includes('the backup ')) &&
+    sight.serving.every(({ keys = [] }) => keys.length >= backedUp.length)
+  const essential = lostWrites(keptLongerHistory ? inOldState : backedUp, sight)
   if (essential.length > 0)
     throw new Error(
       `${essential.length} writes are lost that the first backup has. ${approved.map(({ message }) => message).join()}`,
@@ -65,8 +71,8 @@ async function play(site: Site, { accidents, password }: Sequence, story: string
   )
 }
 
-/** Installs the cluster, keeps an early state, and takes a later backup to the spare. */
-async function prepare(site: Site): Promise<void> {
+/** Installs the cluster, keeps an early state, and takes a later backup to the spare. Returns that state's writes. */
+async function prepare(site: Site) {
   const { operator, witness, lab, victim } = site
   site.writeInventory()
   appendFileSync(
@@ -77,10 +83,12 @@ async function prepare(site: Site): Promise<void> {
   const puts = Array.from({ length: 100 }, (_, at) => `put bulk/${at} x\n`).join('')
   await witness.etcdctl(victim, ['txn'], `\n${puts}\n\n`)
   await witness.writeSome(2)
+  const inOldState = [...witness.acknowledged]
   await keepOldState(site)
   await witness.writeSome(4)
   const { end, message } = await operator.run('etcd-backup', { cluster: lab.cluster })
   if (end !== 'done') throw new Error(`The backup of the healthy cluster failed: ${message}`)
+  return inOldState
 }
 
 /** Waits until no member is still starting. A member without quorum never finishes, so the wait is limited. */
