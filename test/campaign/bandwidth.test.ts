@@ -9,11 +9,12 @@ import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 
 /** A copy under the inventory's `bandwidth`, which makes a small database take long enough to show its progress. */
 
-const megabytes = 16
+// etcdctl runs for 50 ms at a time, in which a fast machine receives 10 MB. Progress needs several such bursts.
+const megabytes = 96
 let world: LabActions
 
 beforeAll(async () => {
-  const inventory = (text: string) => text.replace(/^ {2}demo:$/m, '$&\n    bandwidth: 2MB')
+  const inventory = (text: string) => text.replace(/^ {2}demo:$/m, '$&\n    bandwidth: 12MB')
   world = await startLabActions({ spares: 2, inventory })
   const { address, clientPort } = world.lab.host('h1')
   for (let key = 0; key < megabytes; key++)
@@ -33,7 +34,7 @@ test.each([
     { from: 'h1', to, exact: false },
     { onProgress: (one) => shown.push(one), run: to },
   )
-  // 16 MB at 2 MB per second, less what etcdctl receives before it is first suspended.
+  // 96 MB at 12 MB per second, less what etcdctl receives after it was last suspended.
   expect(performance.now() - beganMs).toBeGreaterThan(4000)
 
   const bars = (shown as (Progress | null)[]).filter((bar) => bar?.text === 'sending the database')
