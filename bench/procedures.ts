@@ -196,27 +196,16 @@ function printTable(): void {
   console.log(
     '| procedure | metric | baseline | Quorate | ratio | per-round range | goal | without Quorate |\n| --- | --- | --- | --- | --- | --- | --- | --- |',
   )
-  for (const {
-    procedure,
-    figure,
-    peer,
-    peerValue,
-    quorate,
-    quorateValue,
-    ratio,
-    ratios,
-    goal,
-    limit,
-  } of rows) {
+  for (const row of rows) {
     const cells = [
-      procedure,
-      figure,
-      `${peer}: ${withUnit(figure, peerValue)}`,
-      `${quorate}: ${withUnit(figure, quorateValue)}`,
-      ratio.toFixed(2),
-      `${ratios[0]?.toFixed(2)} – ${ratios.at(-1)?.toFixed(2)}`,
-      goal ?? '',
-      limit?.toFixed(2) ?? '',
+      row.procedure,
+      row.figure,
+      `${row.peer}: ${withUnit(row.figure, row.peerValue)}`,
+      `${row.quorate}: ${withUnit(row.figure, row.quorateValue)}`,
+      row.ratio.toFixed(2),
+      `${row.ratios[0]?.toFixed(2)} – ${row.ratios.at(-1)?.toFixed(2)}`,
+      row.goal ?? '',
+      row.limit?.toFixed(2) ?? '',
     ]
     console.log(`| ${cells.join(' | ')} |`)
   }

@@ -16,13 +16,8 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readDataDirectories, hasData } from './data-directories.ts'
 import { moveWords, setAsideWords, suffixOf } from './names.ts'
 import { canCreateLog, findScratch, findStaging } from './places.ts'
-import {
-  activateScript,
-  deactivateScript,
-  prepareFunction,
-  putBackScript,
-  setAsideScript,
-} from './scripts.ts'
+import { activateScript, deactivateScript, putBackScript, setAsideScript } from './scripts.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'quorate-places-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -163,7 +158,7 @@ test('copies and lost+found in a data directory are no data, and a temporary dir
     1,
     0,
   ])
-  perform(`${prepareFunction}prepare_directory "$1" ""`, [place.dataDir])
+  perform(`${shellScript('etcd/host/prepare-function.sh')}prepare_directory "$1" ""`, [place.dataDir])
   expect(readdirSync(place.dataDir)).toContain('lost+found')
 })
 

@@ -1,8 +1,6 @@
 import { skipNonData } from './places.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
-export const prepareFunction = shellScript('etcd/host/prepare-function.sh')
-
 // These scripts take the arguments that `moveWords` returns.
 export const movableScript = shellScript('etcd/host/check-movable.sh')
 export const freeScript = shellScript('etcd/host/check-free.sh')
