@@ -48,7 +48,7 @@ test.each([
   {
     runbook: 'etcd-replace-member',
     inputs: { member: 'etcd-3', to: 'h4' },
-    why: /NOSPACE alarm would remain active: etcd-\d uses 9\d %.*Run etcd-maintenance first/,
+    why: /NOSPACE alarm would remain active: etcd-\d uses 9\d %.*quorate run etcd-maintenance -c demo/,
   },
   {
     runbook: 'etcd-remove-member',
