@@ -16,7 +16,7 @@ given:
     snapshot: { possible: true, host: host-9, path: /backups/b1, revision: 100 }
     backups: [{ sha256: aa11, clusterId: c1a5, keys: 40, takenAt: '2026-01-01T00:00:00Z' }]
     hosts:
-      - { host: host-1, member: etcd-1, reachable: true, service: running, data: there }
+      - { host: host-1, member: etcd-1, reachable: true, service: running, data: there, clusterId: c1a5, term: 7 }
       - { host: host-2, member: etcd-2, reachable: true, service: stopped, data: none }
       - { host: host-3, member: etcd-3, reachable: false, service: unknown, data: unknown }
       - { host: host-4, member: '', reachable: true, service: stopped, data: none }
@@ -90,7 +90,7 @@ tests:
     expect:
       end: rolledBack
       message: '/has had quorum since.*50 later entries/'
-      includes: [recover.recheck: { hosts: [host-1, host-2], knownIndex: 150 }]
+      includes: [recover.recheck: { hosts: [host-1, host-2], knownIndex: 150, knownTerm: 7 }]
       never: [service.stop, service.disable]
 
   - name: data that has appeared meanwhile is set aside too

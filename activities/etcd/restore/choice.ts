@@ -30,6 +30,7 @@ export const surveyed = fieldsFrom(
     hosts: z.array(
       fieldsFrom(hostView, 'host', 'member', 'reachable', 'service', 'data', 'readable', 'clusterId').extend({
         leaderLostAt: hostView.shape.leaderLostAt.default(''),
+        term: hostView.shape.term.default(0),
         fenced: hostView.shape.fenced,
         unconfigured: hostView.shape.unconfigured,
       }),

@@ -12,12 +12,13 @@ const input = z.strictObject({
   hosts: z.array(z.string()).describe('The hosts that recover.survey reached'),
   clusterId: z.string().describe('The ID of the cluster, from recover.survey'),
   knownIndex: z.int().min(0).describe('The highest known Raft log index, from recover.survey'),
+  knownTerm: z.int().min(0).default(0).describe('The highest term of a host in that survey; 0 if unknown'),
 })
 
 export const recoverRecheck = defineAction({
   name: 'recover.recheck',
   title: 'check whether the cluster regained quorum',
-  doc: 'Checks for signs that a cluster has had quorum since recover.survey, which can happen while an approval is pending: a member that has a leader, or a log with newer committed entries. Does not read any database. Changes nothing.',
+  doc: 'Checks for signs that a cluster has had quorum since recover.survey, which can happen while an approval is pending: a member that has a leader, or a log with newer committed entries or entries of a newer term. Does not read any database. Changes nothing.',
   effect: 'read',
   needs: ['api', 'host'],
   subject: ['cluster'],
@@ -41,7 +42,7 @@ export const recoverRecheck = defineAction({
 
 async function lookAt(
   context: ActionContext,
-  { cluster, clusterId, knownIndex }: z.output<typeof input>,
+  { cluster, clusterId, knownIndex, knownTerm }: z.output<typeof input>,
   name: string,
 ): Promise<{ readonly host: string; readonly hasData: boolean; readonly sign?: string | undefined }> {
   const place = etcdHost({ cluster, host: name }, context)
@@ -55,7 +56,10 @@ async function lookAt(
   if (status?.clusterId === clusterId) return { ...seen, sign: later(status.raftIndex) }
   const { inPlace } = directories
   if (inPlace?.identity?.clusterId !== clusterId) return seen
-  return { ...seen, sign: later((await readWalSegment(host, inPlace.log, context.signal)).end.commit) }
+  const { commit, term } = (await readWalSegment(host, inPlace.log, context.signal)).end
+  // A crash loses the latest commit index (see `committedTo`), but only an elected leader adds entries of a new term.
+  const elected = term > (knownTerm || Infinity) ? `The log on ${name} has newer entries.` : undefined
+  return { ...seen, sign: later(commit) ?? elected }
 }
 
 const newerEntries = (count: number): string => `${count} newer ${count === 1 ? 'entry' : 'entries'}`
