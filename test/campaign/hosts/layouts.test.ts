@@ -15,6 +15,7 @@ import {
 } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
 import { moreWrites } from '../../support/recovery.ts'
+import { reasonsToKeep } from '../../../activities/etcd/leftovers/judge.ts'
 import { eventually } from '../../support/until.ts'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { rootFileSystem } from '../../../lab/hosts/root-file-system.ts'
@@ -262,6 +263,11 @@ for (const [
       })
 
     test('its leftovers are removed, and it goes on', async () => {
+      // The recovery counts as active until the audit log shows that it has finished.
+      await eventually(async () => {
+        const listed = await run('etcd-clean-up', { olderThan: '0s', remove: false })
+        expect(JSON.stringify(listed['leftovers'])).not.toContain(reasonsToKeep['open-run'])
+      })
       const { removed, leftovers } = await run('etcd-clean-up', { olderThan: '0s', ask: false })
       expect(removed).toBeGreaterThan(3)
       expect(JSON.stringify(leftovers)).toMatch(/data .* test-\d+-\d+ +remove/)
