@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, readlink } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { elapsed } from '../../dsl/util/duration.ts'
@@ -57,7 +57,8 @@ async function isAnotherMachine(host: RemoteHost, bootId: string): Promise<Answe
     )
   const refusal = no(`${host.name} is the worker's own machine, which Quorate does not reboot. ${advice}`)
   if (own === bootId) return refusal
-  const argv = ['sh', '-c', containerScript, 'containers', own]
+  const namespace = await readlink('/proc/self/ns/pid').catch(() => '')
+  const argv = ['sh', '-c', containerScript, 'containers', own, namespace]
   const exited = await host.exec({ reads: true, privileged: true, argv })
   if (exited.code !== 0)
     return unknown(
@@ -68,11 +69,15 @@ async function isAnotherMachine(host: RemoteHost, bootId: string): Promise<Answe
 
 /**
  * Prints the given boot ID if any process sees it. System containers (systemd-nspawn, LXC) mount an ID of their own,
- * which the host can read through /proc/PID/root. Source: proc_pid_root(5).
+ * which the host can read through /proc/PID/root. Skips processes that are known to be outside the worker's PID
+ * namespace: if the host is itself such a container, its pods see the ID of the machine around it.
+ * Source: proc_pid_root(5), namespaces(7).
  */
 const containerScript = `for root in /proc/[0-9]*/root; do
   file=$root${bootIdFile}
-  [ -f "$file" ] && read -r id <"$file" && [ "$id" = "$1" ] && echo "$1" && break
+  [ -f "$file" ] && read -r id <"$file" && [ "$id" = "$1" ] || continue
+  [ -n "$2" ] && namespace=$(readlink "\${root%root}ns/pid") && [ "$namespace" != "$2" ] && continue
+  [ -f "$file" ] && echo "$1" && break # The process may have exited.
 done 2>/dev/null
 exit 0`
 

@@ -1,7 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import files from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
@@ -65,16 +66,28 @@ describeOnHosts('a host that is slow to shut down', () => {
     expect(await current.ended).toEqual({ bootId: await bootId() })
   })
 
-  test('is not rebooted while it has a container with the boot ID of the worker', async () => {
+  test('is not rebooted while a container with the boot ID of the worker may be running it', async () => {
     const file = '/proc/sys/kernel/random/boot_id'
     await sh(`echo ${readFileSync(file, 'utf8').trim()} >/run/worker-boot-id`)
     // systemd-nspawn has mounted a deleted file there, which cannot be mounted over.
     const container = `umount ${file}; mount --bind /run/worker-boot-id ${file} && touch /run/worker-ready && sleep 600`
     await sh(`systemd-run --unit worker unshare --mount sh -c '${container}'`)
     await eventually(() => sh('test -e /run/worker-ready'))
-    await expect(acting.act('host.reboot', { host: 'h1', run: ['false'], alone: true })).rejects.toThrow(
-      "the worker's own machine",
-    )
+    await acting.act('service.start', { host: 'h1' })
+    const reboot = () =>
+      acting.act('host.reboot', { host: 'h1', run: ['sh', '-c', 'touch /run/asked; false'], alone: true })
+    // The test cannot move into that container, so the PID namespace that it reads for itself is a mock.
+    const inside = await sh('readlink /proc/self/ns/pid')
+    const namespace = jest.spyOn(files, 'readlink').mockResolvedValue(inside)
+    await expect(reboot()).rejects.toThrow("the worker's own machine")
+    namespace.mockRejectedValue(new Error('EACCES'))
+    await expect(reboot()).rejects.toThrow("the worker's own machine")
+    expect(await sh('ls /run')).not.toContain('asked')
+
+    // The pods of a lab host see the same boot ID, although the worker is outside.
+    namespace.mockRestore()
+    await expect(reboot()).rejects.toMatchObject({ message: expect.not.stringContaining('own machine') })
+    expect(await sh('ls /run')).toContain('asked')
     await sh('systemctl stop worker')
   })
 })
