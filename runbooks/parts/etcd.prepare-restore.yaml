@@ -116,12 +116,10 @@ steps:
       - id: usable # This refuses a snapshot that failed verification.
         uses: recover.question
         with:
-          {
-            canReplaceLeases: true,
-            point: '${{ vars.point }}',
-            sent: '${{ steps.sent }}',
-            snapshot: '${{ steps.snapshot }}',
-          }
+          canReplaceLeases: true
+          point: ${{ vars.point }}
+          sent: ${{ steps.sent }}
+          snapshot: ${{ steps.snapshot }}
       - set: { replaced: '${{ steps.usable.replaced }}' }
       - if: steps.usable.replacesLeases
         steps:
