@@ -18,6 +18,8 @@ export interface PatroniOptions extends HostsWorldOptions {
   readonly section?: 'etcd' | 'etcd3'
   /** Uses the shortest TTL that Patroni accepts instead of its default timing. */
   readonly quick?: boolean
+  /** The inventory's `backup` section. Without it, a backup stays on the host of any follower. */
+  readonly backup?: { host: string; directory: string }
 }
 
 export const patroniFile = '/etc/patroni/config.yml'
@@ -26,7 +28,7 @@ export const databasePassword = 'Tr0ub4dor-horse'
 export type PatroniWorld = Awaited<ReturnType<typeof startPatroniWorld>>
 
 export async function startPatroniWorld(options: PatroniOptions) {
-  const { servers, declared = false, section = 'etcd3' } = options
+  const { servers, backup, declared = false, section = 'etcd3' } = options
   const world = await startHostsWorld({
     ...options,
     packages: ['patroni', 'python3-etcd', 'postgresql'],
@@ -34,7 +36,11 @@ export async function startPatroniWorld(options: PatroniOptions) {
       editInventory({ lab }, ({ clusters: { demo } }) => {
         const patroni = servers.map((host) => ({ host, path: patroniFile }))
         const spares = lab.hosts.slice(3).flatMap(({ name }) => (servers.includes(name) ? [] : name))
-        Object.assign(demo ?? {}, { spares, ...(declared && { after: { patroni } }) })
+        Object.assign(demo ?? {}, {
+          spares,
+          ...(backup && { backup }),
+          ...(declared && { after: { patroni } }),
+        })
       }),
   })
   const { lab, tls } = world

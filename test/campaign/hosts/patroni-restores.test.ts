@@ -60,7 +60,8 @@ describeOnHosts(
     test(
       'promotes nobody while the host of the primary is down',
       async () => {
-        await start({ ...shared, failsafe: true, declared: true })
+        const backup = { host: 'h3', directory: '/var/lib/quorate/backups' }
+        await start({ ...shared, failsafe: true, declared: true, backup })
         const writers = await insertingThroughout(world, 'h2', async () => {
           await world.loseEtcd()
           await world.on('h2', 'systemctl mask --now etcd; sync')
