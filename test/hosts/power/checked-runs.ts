@@ -17,7 +17,10 @@ const dispensable: readonly { readonly path: RegExp; readonly after?: RegExp }[]
   { path: /\/supervise\/status$|\/wal\/\d\.tmp$/ },
   // A copy is marked as incomplete, and compared again, until it is finished.
   { path: /^\/var\/lib\/(etcd\/|\.?etcd)\.quorate-/, after: /\(dir\.copy, (?!finish|flush)/ },
-  { path: /^\/var\/lib\/quorate\/restore\//, after: /\(snapshot\.distribute, (open|authorize)\)/ },
+  {
+    path: /^\/var\/lib\/quorate\/restore\//,
+    after: /\((snapshot\.distribute|leases\.replace), (open|authorize)\)/,
+  },
 ]
 
 /** etcd flushes what it needs of its own files. */
