@@ -1,4 +1,5 @@
 import process from 'node:process'
+import { SOURCES } from './cli/setup.mjs'
 
 // swc compiles the sources and the ESM-only packages below to CommonJS for Jest.
 const esmOnly = [
@@ -15,21 +16,7 @@ const esmOnly = [
   'jose',
 ]
 
-const product = [
-  'dsl',
-  'disk',
-  'workflows',
-  'views',
-  'runbook-tests',
-  'activities',
-  'audit',
-  'worker',
-  'client',
-  'chatops',
-  'console',
-  'cli',
-  'scripts',
-]
+const product = SOURCES.filter((directory) => directory !== 'lab' && directory !== 'bench')
 
 export default {
   testEnvironment: 'node',

@@ -60,7 +60,7 @@ export function needsBuild(root) {
 }
 
 const STAMP = '.quorate-stamp'
-const SOURCES = [
+export const SOURCES = [
   'dsl',
   'disk',
   'workflows',
