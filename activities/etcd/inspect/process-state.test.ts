@@ -11,3 +11,8 @@ test.each([
 ])('the process "%s" has the fault %s', (output, kind) => {
   expect(judgeProcess('h1', output)?.kind).toBe(kind)
 })
+
+test('a suspended process that is also out of descriptors gets both remedies', () => {
+  expect(judgeProcess('h1', 'T 899 1024\n')?.why).toMatch(/kill -CONT.* 899 of 1024 files open/)
+  expect(judgeProcess('h1', 'T 40 1024\n')?.why).not.toMatch(/files open/)
+})

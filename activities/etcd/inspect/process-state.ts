@@ -32,16 +32,15 @@ const reservedFiles = 150
 
 export function judgeProcess(host: string, output: string): ProcessFault | undefined {
   const [state, open, limit] = output.trim().split(' ')
-  if (state === 'T' || state === 't')
-    return {
-      kind: 'suspended',
-      why: `The etcd process on ${host} is suspended. Find out who suspended it, then resume it with kill -CONT.`,
-    }
-  if (!(Number(open) >= Number(limit) - reservedFiles)) return undefined
-  return {
-    kind: 'full',
-    why: `etcd on ${host} has ${open} of ${limit} files open and is not accepting new clients. Raise the limit (LimitNOFILE in the systemd unit) and restart etcd, or close unneeded connections (ss -tn).`,
-  }
+  const isSuspended = state === 'T' || state === 't'
+  const isFull = Number(open) >= Number(limit) - reservedFiles
+  const why = [
+    isSuspended &&
+      `The etcd process on ${host} is suspended. Find out who suspended it, then resume it with kill -CONT.`,
+    isFull &&
+      `etcd on ${host} has ${open} of ${limit} files open and is not accepting new clients. Raise the limit (LimitNOFILE in the systemd unit) and restart etcd, or close unneeded connections (ss -tn).`,
+  ].filter(Boolean)
+  return why.length === 0 ? undefined : { kind: isSuspended ? 'suspended' : 'full', why: why.join(' ') }
 }
 
 /** Returns the given files that changed after etcd started. The result is empty if etcd is not running. */
