@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { createEtcdClient } from '../../lab/etcd-client.ts'
-import { type LabActions, startLabActions } from '../support/lab-actions.ts'
+import { actionRunner, diesAfterChange, type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { sampled } from '../support/breadth.ts'
 
 /** The backup actions on the process lab. test/campaign/hosts/backup.test.ts runs them with etcd 3.6. */
@@ -66,6 +66,29 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     })
     await at.act('snapshot.discard', { hosts: ['h4'] }, { run: 'drill' })
     expect(leftOn('h4')).toEqual([])
+  })
+
+  test('a distribution that is interrupted after any change can be repeated', async () => {
+    const { host, path, sha256 } = (await at.act('backup.list', {}))['newest']
+    const sending = { host, path, to: ['h4'] }
+    const before = leftOn(host)
+    for (let last = 1, isInterrupted = true; isInterrupted; last++) {
+      const as = { run: `interrupted-${last}`, step: 'sent' }
+      const actUntil = actionRunner(diesAfterChange(at.environment, last))
+      isInterrupted = await actUntil('snapshot.distribute', sending, as).then(
+        () => false,
+        (error) => {
+          expect(error.message).toContain('The worker has died.')
+          return true
+        },
+      )
+      expect(isInterrupted || last > 3).toBe(true)
+      const repeated = await at.act('snapshot.distribute', sending, { ...as, isRepeated: true })
+      expect(repeated).toMatchObject({ sha256, hashed: true })
+      expect(readFileSync(repeated['paths'].h4).equals(readFileSync(path))).toBe(true)
+      expect(leftOn(host)).toEqual(before)
+      await at.act('snapshot.discard', { hosts: ['h4'] }, { run: as.run })
+    }
   })
 
   test("a run's own backup goes to a spare that can take it, and else to a member", async () => {

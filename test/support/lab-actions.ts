@@ -58,6 +58,22 @@ export function actionRunner(environment: Environment) {
   }
 }
 
+/** Returns an environment that sends no further command once it has sent `count` that may change a host. */
+export function diesAfterChange(environment: Environment, count: number): Environment {
+  let changes = 0
+  const connections = environment.connections.map((one): typeof one => ({
+    ...one,
+    prepareCommands: (bare, recording) =>
+      one.prepareCommands(bare, (at) => async (sent) => {
+        if (changes >= count) throw new Error('The worker has died.')
+        if (sent.kind === 'job' || sent.reads !== true) changes++
+        const recorded = await recording(at)?.(sent)
+        return async (outcome) => recorded?.(outcome)
+      }),
+  }))
+  return { ...environment, connections }
+}
+
 export async function startLabActions(options: {
   readonly minor?: EtcdMinor
   /** The name of the cluster. `act` works only with the default, `demo`. */

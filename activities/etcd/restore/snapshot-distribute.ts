@@ -132,22 +132,34 @@ export const snapshotDistribute = defineAction({
     const cluster = clusterNamed(context.inventory, asked.cluster)
     const found = await findSnapshot(context, cluster, asked)
     if ('is' in found) throw new ActionError(found.why)
-    const { backup } = found
-    const file = basename(asked.path).replace(/(\.(age|gz|zlib|zip|zst))+$/, '') || 'snapshot'
-    const distribution = { ...asked, file, backup, bytesPerSecond: await findBandwidth(context, cluster) }
-    const { first, isBare } = passesWorker(asked.host, found)
-      ? await sendToFirst(context, cluster, distribution)
-      : await copyOnSource(context, distribution)
-    const output = {
-      ...(await spread(context, first, distribution)),
-      backups: manifestViews(backup),
-      hashed: !isBare,
-      unknown: unknownAbout({ backup, isBare }),
+    const isSourceOnly = !passesWorker(asked.host, found) && !asked.to.includes(asked.host)
+    // Once the source's own copy is removed, a retry cannot send it again. An interim note has the result for that.
+    const interim = { ...asked, discarding: true }
+    const noted = isSourceOnly ? distributed.safeParse(await readSent(context, interim)).data : undefined
+    const output = noted ?? (await distribute(context, cluster, asked, found))
+    if (isSourceOnly) {
+      await noteSent(context, interim, output)
+      await discard(context.host(asked.host), context)
     }
     await noteSent(context, asked, output)
     return output
   },
 })
+
+async function distribute(context: ActionContext, cluster: Cluster, asked: Input, found: NamedSnapshot) {
+  const { backup } = found
+  const file = basename(asked.path).replace(/(\.(age|gz|zlib|zip|zst))+$/, '') || 'snapshot'
+  const distribution = { ...asked, file, backup, bytesPerSecond: await findBandwidth(context, cluster) }
+  const { first, isBare } = passesWorker(asked.host, found)
+    ? await sendToFirst(context, cluster, distribution)
+    : await copyOnSource(context, distribution)
+  return {
+    ...(await spread(context, first, distribution)),
+    backups: manifestViews(backup),
+    hashed: !isBare,
+    unknown: unknownAbout({ backup, isBare }),
+  }
+}
 
 const passesWorker = (host: string, { packings, isBare }: NamedSnapshot): boolean =>
   isNoHost(host) || packings.length > 0 || isBare
@@ -245,7 +257,6 @@ export async function spread(
     throw new ActionError(
       `${path} on ${backup.host} does not match its manifest (SHA-256 ${sha256}, expected ${backup.manifest.sha256}). Choose another backup.`,
     )
-  if (others.length === to.length) await discard(source, context)
   return { paths: Object.fromEntries(to.map((target) => [target, `${directoryOn(target)}/${file}`])), sha256 }
 }
 
