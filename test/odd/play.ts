@@ -142,7 +142,7 @@ class Play {
     return diagnosis
   }
 
-  async #perform(site: Site, procedure: Procedure, seen: Sight): Promise<void> {
+  async #perform(site: Site, procedure: Procedure, seen: Sight, repeats = 2): Promise<void> {
     this.stage = 'run'
     const { operator, witness, lab, setup } = site
     const inputs = { cluster: lab.cluster, ...procedure.inputs(site) }
@@ -161,16 +161,21 @@ class Play {
     const refused = procedure.recovers && before.serving.length > 0
     const expected = refused ? 'is refused' : mustEndWell(this.drawn) ? 'ends well' : 'either'
     let complaint: Complaint
+    let isUnchanged = false
     const after = await witness.settle(async (sight) => {
       const last = outcome.end === 'done' ? first : await footprint(sight)
       const changed = [
         ...first.filter((line) => !last.includes(line)).map((line) => `- ${line}`),
         ...last.filter((line) => !first.includes(line)).map((line) => `+ ${line}`),
       ]
+      isUnchanged = outcome.end === 'failed' && changed.length === 0
       const achieved = outcome.end === 'done' && (await procedure.achieved(sight, before, site))
       complaint = judgeRun({ plan, outcome, changed, expected, achieved, before, after: sight })
       return complaint === undefined
     }, 8000)
+    // After a cut in one direction, a member serves intermittently, so the run may not find the cluster that the plan saw.
+    if (complaint !== undefined && isUnchanged && this.drawn.fault?.name === 'one-way-cut' && repeats > 0)
+      return this.#perform(site, procedure, after, repeats - 1)
     raise(complaint)
     this.#countWrites(site, after)
   }
