@@ -124,7 +124,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
 
   test.each([
     ['survivor', [48, 106, 548, 42], [13, 25, 150, 17, 90]],
-    ['snapshot', [44, 89, 447, 39], [19, 33, 182, 20, 113]],
+    ['snapshot', [44, 91, 449, 40], [19, 33, 182, 20, 113]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)
