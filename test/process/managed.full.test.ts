@@ -25,8 +25,9 @@ describe.each(
   let world: World
   let client: Etcd3
   let exported: Untyped
+  // The continuous backup may hold the lock for a snapshot of its own.
   const start = (runbook: string, inputs = {}) =>
-    startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
+    startRun(world.connection, runbook, { cluster: 'demo', '@run': { wait: true }, ...inputs })
   const run = async (runbook: string, inputs = {}): Promise<Untyped> =>
     (await (await start(runbook, inputs)).result()).outputs
   const verdictOf = async (runbook: string, inputs = {}) =>
