@@ -174,7 +174,8 @@ class Play {
       return complaint === undefined
     }, 8000)
     // After a cut in one direction, a member serves intermittently, so the run may not find the cluster that the plan saw.
-    if (complaint !== undefined && isUnchanged && this.drawn.fault?.name === 'one-way-cut' && repeats > 0)
+    const mayFlap = this.drawn.fault?.name === 'one-way-cut' && whyUnhealthy(before) !== undefined
+    if (mayFlap && plan.ready && isUnchanged && repeats > 0)
       return this.#perform(site, procedure, after, repeats - 1)
     raise(complaint)
     this.#countWrites(site, after)
