@@ -85,7 +85,15 @@ describeOnHosts('etcd-readdress', () => {
         )
         return (await start(world, second, { certificates, addresses: long })).result()
       })
-      expect(result.outputs).toEqual({ way: 'rolling', addresses: givenIn(world, second) })
+      const endpointsBefore = addressesIn(world, old).map((address) => `https://${address}:2379`)
+      expect(result.outputs).toEqual({
+        way: 'rolling',
+        addresses: givenIn(world, second),
+        endpointsBefore,
+        endpoints: addressesIn(world, second).map((address) => `https://[${address}]:2379`),
+        connected: endpointsBefore.map((url) => expect.stringContaining(`${url}: `)),
+        patroni: [],
+      })
       expect(lost).toEqual([])
       await leave(world, old, second)
       await expectIn(second, old)
