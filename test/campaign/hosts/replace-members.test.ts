@@ -67,10 +67,10 @@ describeOnHosts('etcd-replace-members', () => {
           ask: true,
         })
         const plan = await approve(run)
-        expect(plan).toMatch(/failure tolerance: 0 now, 0 at its lowest/)
+        expect(plan).toMatch(/Failure tolerance: 0 now, 0 at its lowest/)
         expect(plan).toMatch(
           new RegExp(
-            `1\\. replace ${dead} \\(down\\) on ${old.dead} with ${dead} on h5: .*\n2\\. replace ${leader} \\(the leader\\)`,
+            `1\\. replace ${dead} \\(down\\) on ${old.dead} with ${dead} on h5: .* 2\\. replace ${leader} \\(the leader\\)`,
           ),
         )
         return run.result()
@@ -119,7 +119,7 @@ describeOnHosts('etcd-replace-members', () => {
           patience: '20s',
           ask: true,
         })
-        expect(await approve(run)).toMatch(/failure tolerance: 0 now, 0 at its lowest/)
+        expect(await approve(run)).toMatch(/Failure tolerance: 0 now, 0 at its lowest/)
         await begun(run, `successors[${first}]/call-1/start`)
         await world.lab.stopEtcd(hostOf(third))
         const { failure, offers } = await waitingOf(run)
