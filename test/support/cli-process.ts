@@ -15,7 +15,8 @@ export function quorateProcess(
   cwd?: string,
 ): Promise<Exited> {
   const argv = [resolve(__dirname, '../../cli/bootstrap.mjs'), ...words]
-  const options = { env: { ...process.env, ...environment }, timeout: 90_000, cwd }
+  // A recovery's report as JSON contains every command, and can exceed the default buffer of 1 MiB.
+  const options = { env: { ...process.env, ...environment }, timeout: 90_000, maxBuffer: 2 ** 26, cwd }
   return new Promise((done) => {
     const child = execFile(process.execPath, argv, options, (_error, out, err) =>
       done({ code: child.exitCode ?? -1, out, err }),
