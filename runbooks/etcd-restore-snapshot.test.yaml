@@ -90,7 +90,11 @@ tests:
     expect:
       end: rolledBack
       message: '/has had quorum since.*50 later entries/'
-      includes: [recover.recheck: { hosts: [host-1, host-2], knownIndex: 150, knownTerm: 7 }]
+      includes:
+        [
+          recover.recheck:
+            { hosts: [host-1, host-2], knownIndex: 150, logs: [{ host: host-1, term: 7 }, {}, {}, {}, {}] },
+        ]
       never: [service.stop, service.disable]
 
   - name: data that has appeared meanwhile is set aside too

@@ -166,7 +166,7 @@ steps:
       hosts: '${{ inputs.choice.survey.lost ? inputs.choice.oldHosts : [] }}'
       clusterId: ${{ vars.since.clusterId }}
       knownIndex: ${{ vars.since.knownIndex }}
-      knownTerm: ${{ (vars.since.hosts.map(h, h.clusterId == vars.since.clusterId, h.term) + [0]).max() }}
+      logs: ${{ vars.since.hosts }}
   - name: the approval is still valid
     onFailure: rollback
     assert:

@@ -31,6 +31,7 @@ export const surveyed = fieldsFrom(
       fieldsFrom(hostView, 'host', 'member', 'reachable', 'service', 'data', 'readable', 'clusterId').extend({
         leaderLostAt: hostView.shape.leaderLostAt.default(''),
         term: hostView.shape.term.default(0),
+        index: hostView.shape.index.default(0),
         fenced: hostView.shape.fenced,
         unconfigured: hostView.shape.unconfigured,
       }),

@@ -6,13 +6,14 @@ import { hasData, readDataDirectories } from '../host/data-directories.ts'
 import { readWalSegment } from '../host/wal-end.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 import { askStatus } from '../backup/member-status.ts'
+import { surveyed } from './choice.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
   hosts: z.array(z.string()).describe('The hosts that recover.survey reached'),
   clusterId: z.string().describe('The ID of the cluster, from recover.survey'),
   knownIndex: z.int().min(0).describe('The highest known Raft log index, from recover.survey'),
-  knownTerm: z.int().min(0).default(0).describe('The highest term of a host in that survey; 0 if unknown'),
+  logs: surveyed.shape.hosts.default([]).describe('The hosts in that survey, with the ends of their logs'),
 })
 
 export const recoverRecheck = defineAction({
@@ -42,24 +43,25 @@ export const recoverRecheck = defineAction({
 
 async function lookAt(
   context: ActionContext,
-  { cluster, clusterId, knownIndex, knownTerm }: z.output<typeof input>,
+  { cluster, clusterId, knownIndex, logs }: z.output<typeof input>,
   name: string,
-): Promise<{ readonly host: string; readonly hasData: boolean; readonly sign?: string | undefined }> {
+): Promise<{ readonly host: string; readonly hasData: boolean; readonly sign?: string }> {
   const place = etcdHost({ cluster, host: name }, context)
   const { cluster: listed, remote: host, layout } = place
   const [status, directories] = await Promise.all([askStatus(place), readDataDirectories(host, layout)])
   const seen = { host: name, hasData: hasData(directories, name).is === 'yes' }
-  const later = (commit: number) =>
-    commit > knownIndex ? `The log on ${name} has ${newerEntries(commit - knownIndex)}.` : undefined
+  // If the cluster has had several histories, `knownIndex` covers only one, and this log may have been longer already.
+  const own = logs.filter((log) => log.clusterId === clusterId)
+  const before = own.find((log) => log.host === name)
+  const known = Math.max(knownIndex, before?.index ?? 0)
+  const knownTerm = before?.term || Math.max(0, ...own.map(({ term }) => term))
+  const grown = { ...seen, sign: `The log on ${name} has newer entries.` }
   if (status !== undefined && status.leader !== '0' && memberOn(listed, name) !== undefined)
     return { ...seen, sign: `etcd on ${name} has a leader again.` }
-  if (status?.clusterId === clusterId) return { ...seen, sign: later(status.raftIndex) }
+  if (status?.clusterId === clusterId) return status.raftIndex > known ? grown : seen
   const { inPlace } = directories
   if (inPlace?.identity?.clusterId !== clusterId) return seen
   const { commit, term } = (await readWalSegment(host, inPlace.log, context.signal)).end
   // A crash loses the latest commit index (see `committedTo`), but only an elected leader adds entries of a new term.
-  const elected = term > (knownTerm || Infinity) ? `The log on ${name} has newer entries.` : undefined
-  return { ...seen, sign: later(commit) ?? elected }
+  return commit > known || term > (knownTerm || Infinity) ? grown : seen
 }
-
-const newerEntries = (count: number): string => `${count} newer ${count === 1 ? 'entry' : 'entries'}`

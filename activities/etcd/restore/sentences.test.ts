@@ -54,6 +54,7 @@ test.each([
     2,
     `an unknown number. Why. Known to be lost: 10 entries of another log (up to index 50). The last 2 ${drops}`,
   ],
+  [52, 52, 'Why.', -1, 0, "an unknown number. Why. Known to be lost: none found in any other member's log."],
 ])(
   'the loss with a log up to %i of 50, committed up to %i, and the doubt %j',
   (index, commit, why, entries, dropped, text) => {

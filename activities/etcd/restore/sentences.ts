@@ -37,7 +37,7 @@ interface AllLogs {
 
 /** Describes what is lost if the cluster is rebuilt from the member that has this log. */
 export function survivorLoss({ index, commit }: Log, { knownIndex, whyIndexUnknown }: AllLogs) {
-  const behind = knownIndex - index
+  const behind = Math.max(0, knownIndex - index)
   const dropped = commit > 0 ? Math.max(0, index - commit) : 0
   const sentences = [
     whyIndexUnknown !== '' && `an unknown number. ${whyIndexUnknown} Known to be lost:`,
