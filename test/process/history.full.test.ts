@@ -6,6 +6,7 @@ import { campaignTest } from '../support/breadth.ts'
 import { countedRun } from '../support/counted-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { eventually } from '../support/until.ts'
+import { corruptOn } from '../support/wrong-data.ts'
 import type { Finding } from '../../activities/engine/action/finding.ts'
 
 // Members that start empty get their former IDs, so only the history tells them apart from the real ones.
@@ -100,6 +101,20 @@ campaignTest(
     expect(first).toMatchObject({ code: 'member-has-other-writes', remedy: { inputs: { to: 'h1' } } })
     expect(await run('etcd-replace-member', { ...first?.remedy.inputs, stable: '0s' })).toBe(0)
     expect(await urgent()).toEqual([])
+  },
+)
+
+campaignTest(
+  'a recovery finds the loss that the inspection finds, even if the leader has the data',
+  async () => {
+    await etcdctl('h1', 'put', 'held', 'the right value')
+    await at.act('etcd.backup')
+    for (const host of ['h2', 'h3']) await corruptOn(at, host)
+    const [, id = ''] = /^(\w+), started, etcd-1,/m.exec(await etcdctl('h1', 'member', 'list')) ?? []
+    const others = ['h2', 'h3'].map((host) => `${at.lab.host(host).address}:${at.lab.host(host).clientPort}`)
+    await etcdctl('h1', '--endpoints', others.join(), 'move-leader', id)
+    expect(await urgent()).toContainEqual(expect.objectContaining({ code: 'writes-lost' }))
+    expect(await at.act('recover.survey')).toMatchObject({ verdict: 'no', recommend: 'snapshot' })
   },
 )
 

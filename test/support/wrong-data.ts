@@ -14,7 +14,8 @@ export async function corruptValue(world: World, ...hosts: readonly string[]): P
   return key
 }
 
-async function corruptOn({ lab }: World, host: string): Promise<void> {
+/** Changes "the right value" to "the wrong value" in one host's database. */
+export async function corruptOn({ lab }: Pick<World, 'lab'>, host: string): Promise<void> {
   const file = join(lab.host(host).layout.dataDir, 'member/snap/db')
   const [right, wrong] = ['the right value', 'the wrong value'].map((text) => Buffer.from(text))
   if (!right || !wrong) throw new Error('impossible')

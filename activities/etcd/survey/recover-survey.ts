@@ -56,9 +56,10 @@ export const recoverSurvey = defineAction({
     })
     const clusterId = observing.then((seen) => clusterOfMembers(seen.hosts))
     const [observed, listed] = await Promise.all([observing, readRepository(context, cluster, clusterId)])
-    let seen = await withHistory({ context, cluster }, observed, listed, verify > 0)
+    const isServing = observed.quorum.lost === 'no' && !observed.etcd.split
+    let seen = await withHistory({ context, cluster }, observed, listed, verify > 0 && !isServing)
     // Members with different histories can follow one leader. Only their hashes tell them apart.
-    if (seen.quorum.lost === 'no' && !seen.etcd.split && lostCopies(seen.history).length > 0)
+    if (isServing && (verify > 0 || lostCopies(seen.history).length > 0))
       seen = await withHistory(
         { context, cluster },
         await observe(context, cluster, { hash: true, details: false }),
