@@ -59,13 +59,10 @@ export const recoverSurvey = defineAction({
     const isServing = observed.quorum.lost === 'no' && !observed.etcd.split
     let seen = await withHistory({ context, cluster }, observed, listed, verify > 0 && !isServing)
     // Members with different histories can follow one leader. Only their hashes tell them apart.
-    if (isServing && (verify > 0 || lostCopies(seen.history).length > 0))
-      seen = await withHistory(
-        { context, cluster },
-        await observe(context, cluster, { hash: true, details: false }),
-        listed,
-        true,
-      )
+    if (isServing && (verify > 0 || lostCopies(seen.history).length > 0)) {
+      const hashed = await observe(context, cluster, { hash: true, details: false })
+      seen = await withHistory({ context, cluster }, hashed, listed, true)
+    }
     const lost = historyToRecover(seen)
     const found = lost ? preferring(listed, lost) : listed
     const hosts = seen.hosts.map(hostViewOf)
