@@ -87,6 +87,15 @@ steps:
             set:
               lost: ${{ steps.prepared.choice.survey.snapshot.loses }}
               survey: ${{ steps.prepared.choice.survey }}
+          - if: steps.prepared.restore.point.revision < steps.prepared.choice.point.revision # Changes were unusable.
+            set: { lost: '${{ steps.prepared.restore.lost }} ${{ steps.prepared.restore.point.text }}' }
+          - if: >-
+              steps.choice.way == "survivor" && vars.survey.recommend == "snapshot" &&
+              steps.prepared.choice.revision < vars.survey.snapshot.revision
+            set:
+              lost: >-
+                ${{ vars.lost }} The restored data ends at revision ${{ steps.prepared.choice.revision }}, and the
+                backups reach ${{ vars.survey.snapshot.revision }}.
           - id: replaced
             call: etcd.replace-cluster
             with:

@@ -173,6 +173,15 @@ tests:
     given: { recover.survey: { newestBackup: { clusterId: c1a5, revision: 101 } } }
     expect: { end: waiting, message: The newest valid backup is at revision 101, never: [snapshot.distribute] }
 
+  - name: a survivor that was running is compared with the continuous backup
+    given:
+      recover.survey:
+        - survivor: { revision: 0 }
+          snapshot: { possible: true, revision: 130 }
+          newestBackup: { clusterId: c1a5, revision: 90 }
+        - newestBackup: { clusterId: c1a5, revision: 90 }
+    expect: { end: waiting, message: The newest valid backup is at revision 130, never: [snapshot.distribute] }
+
   - name: a refusal to force the data is rolled back
     inputs: { identity: same }
     given: { survivor.force: { refused: etcd runs on host-3. } }

@@ -60,8 +60,6 @@ function choose({ way: wanted, ...asked }: z.output<typeof chooseInput>): Recove
 
 const hostOf = ({ host }: { readonly host: string }): string => host
 
-const restoreBackup = (choice: RecoveryChoice): string => otherWay(choice, 'snapshot')
-
 function whyImpossible(choice: RecoveryChoice): string | false {
   const { cluster, survey, way, host, path, named, planned } = choice
   const elsewhere = `${survey.unknown.join(' ')} If you have a snapshot elsewhere, pass it to etcd-restore-snapshot. For a file on this machine, use --local --snapshot FILE.`
@@ -77,7 +75,7 @@ function whyImpossible(choice: RecoveryChoice): string | false {
     if (named) return !withData.includes(host) && `${host} has no member data for ${cluster}.`
     return (
       withData.length === 0 &&
-      `${survey.survivor.loses} Use etcd-restore-snapshot, or ${restoreBackup(choice)}.`
+      `${survey.survivor.loses} Use etcd-restore-snapshot, or ${otherWay(choice, 'snapshot')}.`
     )
   }
   if (named && (host === '' || path === '')) return 'Set both snapshotHost and snapshotPath, or neither.'
@@ -115,8 +113,9 @@ function chooseSurvivor({ choice, survey: { byHost, ...survey }, tried }: z.outp
   const { member = '', memberId, revision = 0, readable, why } = byHost[host] ?? {}
   const backup = survey.newestBackup
   const isOwn = !named && backup.ownership === 'own' && backup.clusterId === tried?.clusterId
-  // A survivor that etcd-restore-over fixed at revision 0 was running, and is compared with the backup only now.
-  const saved = isOwn ? backup.revision : named && choice.revision === 0 ? choice.survey.snapshot.revision : 0
+  // A survivor chosen at revision 0 was running, so it is compared with the backups and their changes only now.
+  const latest = choice.revision === 0 && (isOwn || named) ? choice.survey.snapshot.revision : 0
+  const saved = Math.max(latest, isOwn ? backup.revision : 0)
   const returned = survey.hosts.filter(
     (one) => one.data === 'there' && choice.survey.unreachable.includes(one.host),
   )
@@ -127,10 +126,10 @@ function chooseSurvivor({ choice, survey: { byHost, ...survey }, tried }: z.outp
     named && !readable && `The data on ${host} cannot be used: ${why}`,
     tried &&
       (tried.memberId !== memberId || tried.revision < revision) &&
-      `The copy of the data on ${host} started with revision ${tried.revision} and member ID ${tried.memberId}, but the original has ${revision} and ${memberId}. Do not use this copy. Use ${restoreBackup(choice)} instead.`,
+      `The copy of the data on ${host} started with revision ${tried.revision} and member ID ${tried.memberId}, but the original has ${revision} and ${memberId}. Do not use this copy. Use ${otherWay(choice, 'snapshot')} instead.`,
     tried &&
       saved > tried.revision &&
-      `The newest valid backup is at revision ${saved}, but the data of ${member} is only at ${tried.revision}. Restore the backup with ${restoreBackup(choice)}. To use this data anyway, run etcd-restore-survivor with host=${host}.`,
+      `The newest valid backup is at revision ${saved}, but the data of ${member} is only at ${tried.revision}. Restore the backup with ${otherWay(choice, 'snapshot')}. To use this data anyway, run etcd-restore-survivor with host=${host}.`,
   ].filter((problem) => typeof problem === 'string')
   if (problems.length > 0) throw new RefusedError(problems.join(' '), { code: 'restore-impossible' })
   const copy = tried && { path: tried.path, revision: tried.revision, keys: tried.keys }

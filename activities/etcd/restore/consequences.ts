@@ -2,7 +2,7 @@ import { otherWay } from './choice.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { ledUntil } from '../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
-import type { RecoveryFigures, RecoveryQuestion } from './figures.ts'
+import { isCutShort, type RecoveryFigures, type RecoveryQuestion } from './figures.ts'
 import { consequencesForLeases } from './lease-consequences.ts'
 import { endpointConsequences } from '../dependents/endpoints.ts'
 
@@ -11,8 +11,7 @@ export function consequencesOfRecovery(
   asked: RecoveryQuestion,
   figures: RecoveryFigures,
 ): FoundConsequence[] {
-  const { cluster, way, survey, acknowledgeUnreachable: off } = asked.choice
-  const { over } = asked.choice
+  const { cluster, way, survey, over, acknowledgeUnreachable: off } = asked.choice
   const state = over
     ? 'is serving data that will be replaced'
     : !survey.lost
@@ -149,16 +148,16 @@ function changeOf({ choice, plan }: RecoveryQuestion, { loss, point, takenAt }: 
   return `${source} The old members ${way === 'survivor' && path !== '' ? 'are stopped and' : 'will be'} fenced, and the cluster ${identity === 'same' ? 'will keep its' : 'will get a new'} ID. The members will be ${plan.outlook}`
 }
 
-function proposalOf(
-  { choice: { way, member, survey, over } }: RecoveryQuestion,
-  { point }: RecoveryFigures,
-): string {
+function proposalOf({ choice }: RecoveryQuestion, { point }: RecoveryFigures): string {
+  const { way, member, survey, over } = choice
   if (way === 'survivor') return `rebuild it from ${member}.`
+  if (isCutShort(choice, point)) return 'restore a backup up to its first unusable change.'
   return survey.lost || over ? 'restore a backup.' : `stop it and restore revision ${point.revision}.`
 }
 
-function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning }: RecoveryFigures) {
+function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning, point }: RecoveryFigures) {
   const { way, survey, planned, named } = choice
+  const isOvertaken = isCutShort(choice, point) && survey.survivor.revision > point.revision
   return [
     ...consequence('warning', 'foreign-backup', warning, "maybe another cluster's backup."),
     ...consequence(
@@ -175,7 +174,7 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning 
       'newer-survivor',
       way === 'snapshot' &&
         !planned &&
-        survey.recommend === 'survivor' &&
+        (survey.recommend === 'survivor' || isOvertaken) &&
         `The data on ${survey.survivor.host} may be newer than this snapshot. To use it, reject and run ${otherWay(choice, 'survivor')}.`,
       'a survivor may have newer data.',
     ),
@@ -193,11 +192,12 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning 
       'warning',
       'backup-may-be-newer',
       way === 'survivor' &&
-        !named &&
-        choice.revision === 0 &&
-        survey.snapshot.possible &&
+        choice.revision < survey.snapshot.revision &&
         survey.newestBackup.ownership === 'own' &&
-        `The latest backup may be newer than the data on ${choice.host}, which cannot be read while etcd runs. If it is, the run stops before it replaces any data.`,
+        (choice.revision === 0 && !named
+          ? `The latest backup may be newer than the data on ${choice.host}, which cannot be read while etcd runs. If it is, the run stops before it replaces any data.`
+          : survey.recommend === 'snapshot' &&
+            `The backups reach revision ${survey.snapshot.revision}. The writes up to there that ${choice.host} lacks will be lost.`),
       'the backup may be newer.',
     ),
     ...consequence(

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { fieldsFrom } from '../../engine/action/pure-action.ts'
 import { ownershipWarning } from '../backup/timeline.ts'
 import type { BackupView } from '../backup/view.ts'
-import { restorePoint } from '../changes/point.ts'
-import { recoveryChoice, recoveryRequest } from './choice.ts'
+import { type RestorePoint, restorePoint } from '../changes/point.ts'
+import { type RecoveryChoice, recoveryChoice, recoveryRequest } from './choice.ts'
 import { placement } from './plan.ts'
 import { distributed } from './snapshot-distribute.ts'
 import { verified } from './snapshot-verify.ts'
@@ -41,10 +41,12 @@ export type RecoveryQuestion = z.output<typeof recoveryQuestion>
 export type RecoveryFigures = ReturnType<typeof figuresOf>
 
 /** The plan has the manifest of the first choice, which may have turned out to be damaged. */
-export const chosenBackup = (
-  { survey, host, path }: RecoveryQuestion['choice'],
-  plan: RecoveryQuestion['plan'],
-) => survey.backups.find((one) => one.host === host && one.path === path) ?? plan.backups[0]
+export const chosenBackup = ({ survey, host, path }: RecoveryChoice, plan: RecoveryQuestion['plan']) =>
+  survey.backups.find((one) => one.host === host && one.path === path) ?? plan.backups[0]
+
+/** True if a damaged or missing segment of the continuous backup ended the changes before the chosen point. */
+export const isCutShort = ({ point }: RecoveryChoice, reached: RestorePoint) =>
+  reached.revision < point.revision
 
 export function figuresOf({
   choice,
@@ -88,7 +90,7 @@ export function figuresOf({
       revision: isRead || revision > 0 ? revision : -1,
       knownRevision: isKnown ? survey.knownRevision : -1,
     },
-    asChosen: warning === '' && sent?.hashed !== false && point.revision >= choice.point.revision,
+    asChosen: warning === '' && sent?.hashed !== false && !isCutShort(choice, point),
     takenAt: manifest?.takenAt ?? ((!choice.named && survey.snapshot.at) || 'an unknown time'),
     point,
     paths: { ...sent?.paths, ...replaced.paths },
@@ -102,11 +104,8 @@ export function figuresOf({
 type Origin = Pick<BackupView, 'clusterId' | 'timeline' | 'ownership'>
 
 /** Returns the origin of the restored data; undefined for a snapshot without a manifest. */
-function originOf(
-  { survey, way, host, path }: RecoveryQuestion['choice'],
-  point: RecoveryQuestion['choice']['point'],
-  sent?: Origin,
-): Origin | undefined {
+function originOf(choice: RecoveryChoice, point: RestorePoint, sent?: Origin): Origin | undefined {
+  const { survey, way, host, path } = choice
   if (way !== 'snapshot') return { clusterId: survey.clusterId, timeline: survey.timeline, ownership: 'own' }
   if (point.path !== '') return point
   const found = survey.backups.find((one) => one.host === host && one.path === path) ?? sent
@@ -116,7 +115,7 @@ function originOf(
   return isForeign ? { ...found, ownership: 'other' } : found
 }
 
-function lostWrites(choice: RecoveryQuestion['choice'], revision: number, keys: number, backupOf = '') {
+function lostWrites(choice: RecoveryChoice, revision: number, keys: number, backupOf = '') {
   const { survey, since } = choice
   const { knownRevision, clusterId } = survey
   if (choice.over)

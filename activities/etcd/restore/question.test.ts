@@ -175,3 +175,32 @@ test.each([
   const { brief, consequences } = question({ way, survey: { recommend } })
   expect([brief, consequences].map((text) => JSON.stringify(text).includes('newer'))).toEqual([warns, warns])
 })
+
+test.each([
+  [104, false],
+  [105, false],
+  [106, true],
+])('with changes that end at 105 instead of 110, a survivor at %d is offered: %s', (revision, isOffered) => {
+  const seen = { point, recommend: 'snapshot', survivor: { ...survey.survivor, revision } }
+  const whole = question({ survey: seen }, { sent: withChanges, snapshot, point })
+  expect(JSON.stringify(whole)).not.toMatch(/newer-survivor|unusable/)
+  const short = question({ survey: seen }, { sent, snapshot, point: { ...point, revision: 105 } })
+  expect(codesOf(consequencesIn(short['list'] ?? [])).includes('newer-survivor')).toBe(isOffered)
+  expect(short).toMatchObject({
+    brief: expect.stringContaining('up to its first unusable change'),
+    evidence: expect.stringMatching(/^Before the unusable changes were found:\n/),
+  })
+})
+
+test.each([
+  ['snapshot', 119, true],
+  ['snapshot', 118, false],
+  ['survivor', 119, false],
+])(
+  'if %s is recommended, a survivor at 118 and backups at %d cause a warning: %s',
+  (recommend, revision, warns) => {
+    const seen = { recommend, snapshot: { ...survey.snapshot, revision }, newestBackup: { ownership: 'own' } }
+    const { consequences } = question({ way: 'survivor', survey: seen })
+    expect(JSON.stringify(consequences).includes(`The backups reach revision ${revision}.`)).toBe(warns)
+  },
+)

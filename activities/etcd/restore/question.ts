@@ -8,7 +8,7 @@ import { definePureAction } from '../../engine/action/pure-action.ts'
 import { restorePoint } from '../changes/point.ts'
 import { branchPoint } from './begin-timeline.ts'
 import { consequencesOfRecovery } from './consequences.ts'
-import { figuresOf, recoveryQuestion } from './figures.ts'
+import { figuresOf, isCutShort, recoveryQuestion } from './figures.ts'
 import { replacedLeases } from './replace-leases.ts'
 
 const text = z.string()
@@ -75,6 +75,8 @@ export const recoverQuestion = definePureAction({
     const list = consequencesOfRecovery(asked, figures)
     const textOf = (...kinds: readonly ConsequenceKind[]) =>
       capitalized(list.flatMap((one) => (kinds.includes(one.kind) ? one.text : [])).join('\n'))
+    const findings = survey.summary.split('\n').slice(1)
+    if (isCutShort(asked.choice, figures.point)) findings.unshift('Before the unusable changes were found:')
     return {
       ...figures,
       list,
@@ -82,7 +84,7 @@ export const recoverQuestion = definePureAction({
       problem: list[0]?.text ?? '',
       action: textOf('change', 'confirmation'),
       consequences: textOf('warning', 'loss', 'effect', 'undo', 'note'),
-      evidence: compare && !planned ? survey.summary.split('\n').slice(1).filter(Boolean).join('\n') : '',
+      evidence: compare && !planned ? findings.filter(Boolean).join('\n') : '',
     }
   },
 })
