@@ -84,7 +84,7 @@ export const layouts: Readonly<Record<string, Layout>> = {
     password: 'canary-of-pigsty',
     isSpareBare: true,
     install: `systemctl reset-failed; systemctl disable etcd; mkdir -m 755 /data
-      [ -n "$SETTINGS" ] || (cd /root; dpkg-repack etcd-server etcd-client; dpkg --remove etcd-server etcd-client)
+      [ -n "$SETTINGS" ] || (cd /root; DPKG_DEB_COMPRESSOR_TYPE=none dpkg-repack etcd-server etcd-client; dpkg --remove etcd-server etcd-client)
       ${oneCertificate('/etc/etcd')}
       ${unit("User=etcd WorkingDirectory=/data/etcd Restart=on-failure RestartSec=5 'ExecStart=/usr/bin/etcd --config-file /etc/etcd/etcd.conf'")}
       [ -n "$SETTINGS" ] || exit 0
