@@ -107,19 +107,6 @@ tests:
       never: [survivor.try]
       outputs: { way: snapshot, lost: what was written after the snapshot }
 
-  - name: the result of a survivor that is behind the backups says how far they reach
-    inputs: { way: survivor }
-    given:
-      recover.survey:
-        recommend: snapshot
-        survivor: { possible: true, host: host-1, revision: 100, loses: Later entries. }
-        snapshot: { possible: true, revision: 130 }
-      etcd.inspect: { members: [{}] }
-    decide: [approve]
-    expect:
-      outputs:
-        lost: Later entries. The restored data ends at revision 100, and the backups reach 130.
-
   - name: a snapshot is restored beside the data before the one question
     inputs: { way: snapshot }
     expect:

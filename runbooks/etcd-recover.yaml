@@ -83,19 +83,11 @@ steps:
             call: etcd.prepare-restore
             with: { approved: '${{ !inputs.prepare }}' }
             onFailure: rollback
-          - if: steps.choice.way == "snapshot" && steps.survey.partial
+          - if: steps.choice.way == "snapshot" # The preparation may have found a backup or some changes unusable.
             set:
-              lost: ${{ steps.prepared.choice.survey.snapshot.loses }}
+              lost: '${{ steps.prepared.restore.point.revision < steps.prepared.choice.point.revision ?
+                steps.prepared.restore.lost : steps.prepared.choice.survey.snapshot.loses }}'
               survey: ${{ steps.prepared.choice.survey }}
-          - if: steps.prepared.restore.point.revision < steps.prepared.choice.point.revision # Changes were unusable.
-            set: { lost: '${{ steps.prepared.restore.lost }} ${{ steps.prepared.restore.point.text }}' }
-          - if: >-
-              steps.choice.way == "survivor" && vars.survey.recommend == "snapshot" &&
-              steps.prepared.choice.revision < vars.survey.snapshot.revision
-            set:
-              lost: >-
-                ${{ vars.lost }} The restored data ends at revision ${{ steps.prepared.choice.revision }}, and the
-                backups reach ${{ vars.survey.snapshot.revision }}.
           - id: replaced
             call: etcd.replace-cluster
             with:

@@ -74,7 +74,7 @@ test('the second question offers the survivor, whose recovery says what the back
   const recovering = await recover({ way: 'survivor' })
   expect(await codesOf(recovering)).toContain('backup-may-be-newer')
   await approve(recovering)
-  expect((await recovering.result()).outputs['lost']).toContain(`the backups reach ${revisions['late']}.`)
+  expect((await recovering.result()).outputs['because']).toContain(`at revision ${revisions['late']},`)
   expect(await keys()).toEqual(['key/damaged', 'key/intact', 'key/survived'])
 })
 
