@@ -2,7 +2,6 @@ import { whileListening } from './listener.ts'
 import type { EtcdHost } from './etcd-host.ts'
 import { type PortState, probePorts } from '../../host/inspect/ports.ts'
 import { attempt } from '../../common/failure.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
 
 /** A host that could not reach a port. */
 export interface Blocked {
@@ -36,11 +35,7 @@ export async function testRunningMember(host: EtcdHost, peers: readonly EtcdHost
 
 /** Runs `findBlockedPeers` with a temporary listener, for a host on which etcd is not listening yet. */
 export function testPeerPort(host: EtcdHost, peers: readonly EtcdHost[]): Promise<readonly Blocked[]> {
-  const { name, remote, layout, context } = host
-  const listener = { host: remote, at: peerPortOf(host), binDir: layout.binDir }
-  return whileListening({ ...listener, key: jobKey(context, name), signal: context.signal }, () =>
-    findBlockedPeers(host, peers),
-  )
+  return whileListening(host, peerPortOf(host), () => findBlockedPeers(host, peers))
 }
 
 /** Returns one sentence per host that cannot reach the peer port, or the error if the test itself failed. */

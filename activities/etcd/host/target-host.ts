@@ -1,6 +1,7 @@
 import { type HostFacts, measureClockOffset, readHostFacts } from './facts.ts'
 import { readDataDirectories } from './data-directories.ts'
 import { type EtcdHost, etcdPorts } from './etcd-host.ts'
+import { endEarlierListeners } from './listener.ts'
 import { probePorts } from '../../host/inspect/ports.ts'
 import { problemsOf } from '../../common/problems.ts'
 
@@ -8,7 +9,9 @@ import { problemsOf } from '../../common/problems.ts'
 export type TargetHost = Readonly<Awaited<ReturnType<typeof readTargetHost>>>
 
 /** `ports` has the states of the client and peer ports, probed from the host itself. */
-export async function readTargetHost({ name: host, remote, layout }: EtcdHost) {
+export async function readTargetHost(target: EtcdHost) {
+  const { name: host, remote, layout } = target
+  await endEarlierListeners(target)
   const [facts, dirs, ports, clock] = await Promise.all([
     readHostFacts(remote, layout),
     readDataDirectories(remote, layout),

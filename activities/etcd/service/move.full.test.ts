@@ -15,6 +15,7 @@ import { readInventory } from '../../../dsl/inventory/inventory-file.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { type Lab, startProcessLab } from '../../../lab/process.ts'
+import { actionRunner, diesAfterChange } from '../../../test/support/lab-actions.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { catalogue } from '../../catalogue.ts'
 import { createEnvironment } from '../../environment.ts'
@@ -164,6 +165,15 @@ describe('looking', () => {
     expect(field(seen, 'dataBytes')).toBeGreaterThan(1_000_000)
     expect(field(seen, 'freeBytes')).toBeGreaterThan(1_000_000)
     expect(Math.abs(Number(field(seen, 'clockSkewMs')))).toBeLessThan(1000)
+  })
+
+  test('the test listener of a worker that hangs does not count against the next attempt', async () => {
+    const [action, asked] = ['etcd.destination.check', { member: 'etcd-1', host: 'h4' }]
+    await actionRunner(diesAfterChange(environment, 1))(action, asked, { step: 'hangs' }).catch(() => {})
+    const repeat = (step: string) => actionRunner(environment)(action, asked, { step, isRepeated: true })
+    const taken = { problems: [expect.stringMatching(/already listening on port \d+ on h4/)] }
+    await eventually(async () => expect(await repeat('another')).toMatchObject(taken))
+    expect(await repeat('hangs')).toMatchObject({ ok: true, problems: [] })
   })
 
   test('a host that has a member cannot take another', async () => {
