@@ -68,6 +68,13 @@ test.each([
   expect(questions).toMatchObject([{ approval: { harm: { kind: 'data-loss' } } }])
 })
 
+test('both surveys of a proposed recovery have the same inputs, so that its plan runs only one', async () => {
+  const { calls } = await played('etcd-recover', { way: 'survivor', prepare: false })
+  const [first, second] = calls.filter(({ action }) => action === 'recover.survey').map((call) => call.with)
+  // The second survey compares the data only if several members have any.
+  expect(second).toEqual({ ...first, compare: true })
+})
+
 test('a planned restore reads nothing between the stop and the start', async () => {
   const actions = (await played('etcd-restore-to-time', {})).calls.map(({ action }) => action)
   const outage = actions.slice(

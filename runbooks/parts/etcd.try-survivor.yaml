@@ -17,6 +17,7 @@ steps:
     uses: recover.survey
     with:
       verify: 1
+      defer: nothing # With the inputs of its first survey, a plan does not wait for dead hosts again.
       compare: ${{ inputs.choice.survey.hosts.filter(h, h.data == "there").size() > 1 }}
   - id: best
     uses: recover.survivor
@@ -28,10 +29,8 @@ steps:
         - { kind: problem, text: '${{ steps.left.differ }}', brief: The survivors have different data. }
         - { kind: change, text: 'use ${{ steps.best.member }} on ${{ steps.best.host }}, which has the longest log.' }
         - { kind: loss, text: writes that only the others have. }
-        - {
-            kind: note,
-            text: "To use another member's data, reject this request, roll back and run again with host set.",
-          }
+        - kind: note
+          text: To use another member's data, reject this request, roll back and run again with host set.
   - id: tried
     uses: survivor.try
     undo: [{ uses: snapshot.discard, with: { hosts: '${{ [steps.best.host] }}', survivor: true } }]
