@@ -12,6 +12,7 @@ import { describeOnHosts, shell } from '../world.ts'
 describeOnHosts('a power cut in the hosts lab', () => {
   let directory = ''
   let lab: HostsLab
+  let cuts = 0
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-power-'))
     // A corporate host has a separate disk for etcd.
@@ -34,25 +35,47 @@ describeOnHosts('a power cut in the hosts lab', () => {
     await lab.boot('h1')
   }
 
+  /**
+   * Repeats `cut` in new directories until it returns `lost` for every disk. The kernel writes data back unasked when
+   * the machine has many dirty pages, so a single cut may lose less. An assertion inside `cut` must hold every time.
+   * Source: Linux, Documentation/admin-guide/sysctl/vm.rst, `dirty_background_ratio`.
+   */
+  async function untilCutLeaves(lost: string, cut: (name: string) => Promise<string>): Promise<void> {
+    let left = ''
+    await until(
+      () => `a cut that leaves "${lost}" on every disk. The last one left:\n${left}`,
+      async () => (left = await cut(`cut-${++cuts}`)) === each(disks, lost),
+    )
+  }
+
   test('keeps what was flushed, and loses other files, contents, renames and removals', async () => {
-    await inEach(
-      [...disks, ...memory],
-      'mkdir a; for f in flushed changed renamed removed; do echo old >a/$f; done',
-    )
-    await inEach([...disks, ...memory], 'sync a/* a .')
-    await inEach(disks, 'echo new 1<>a/changed; mv a/renamed a/other; rm a/removed; echo new >a/unflushed')
-    await cutAndBoot()
-    expect(await inEach(disks, 'echo $place $(grep -r . a | sort)')).toBe(
-      each(disks, 'a/changed:old a/flushed:old a/removed:old a/renamed:old'),
-    )
-    expect(await inEach(memory, '[ -e a ] || echo $place gone')).toBe(each(memory, 'gone'))
+    await untilCutLeaves('changed:old flushed:old removed:old renamed:old', async (name) => {
+      await inEach(
+        [...disks, ...memory],
+        `mkdir ${name}; for f in flushed changed renamed removed; do echo old >${name}/$f; done`,
+      )
+      await inEach([...disks, ...memory], `sync ${name}/* ${name} .`)
+      await inEach(
+        disks,
+        `cd ${name}; echo new 1<>changed; mv renamed other; rm removed; echo new >unflushed`,
+      )
+      await cutAndBoot()
+      expect(await inEach(disks, `echo $place $(cat ${name}/flushed)`)).toBe(each(disks, 'old'))
+      expect(await inEach(memory, `[ -e ${name} ] || echo $place gone`)).toBe(each(memory, 'gone'))
+      return inEach(disks, `cd ${name}; echo $place $(grep -r . | sort)`)
+    })
   })
 
   test('leaves a file empty if only its directory was flushed', async () => {
-    await inEach(disks, 'mkdir b; echo old >b/file; sync b/file b .')
-    await inEach(disks, 'echo new >b/next; mv b/next b/file; sync b')
-    await cutAndBoot()
-    expect(await inEach(disks, 'echo $place $(wc -c <b/file)')).toBe(each(disks, '0'))
+    await untilCutLeaves('0', async (name) => {
+      await inEach(disks, `mkdir ${name}; echo old >${name}/file; sync ${name}/file ${name} .`)
+      await inEach(disks, `cd ${name}; echo new >next; mv next file; sync .`)
+      await cutAndBoot()
+      expect(await inEach(disks, `cd ${name}; echo $place $(ls) $(grep -c old file)`)).toBe(
+        each(disks, 'file 0'),
+      )
+      return inEach(disks, `echo $place $(wc -c <${name}/file)`)
+    })
   })
 
   test('keeps everything that a process had reported as flushed, also if the lab started it', async () => {
