@@ -1,8 +1,8 @@
-import { type ChannelCredentials, type Client, status } from '@grpc/grpc-js'
+import { type ChannelCredentials, type Client, connectivityState, status } from '@grpc/grpc-js'
 import { type AllTimeouts, timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type Bridge, openBridge } from './bridge.ts'
 import { EtcdError, type Silence } from './errors.ts'
-import { type CallLimits, streamCall, clientFor, trustFor, unaryCall } from './grpc-call.ts'
+import { type CallLimits, streamCall, clientFor, trustFor, unaryCall, withSocketSignal } from './grpc-call.ts'
 import type { Route } from '../../host/ssh/race.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
 import { createDialer, type DialFailure, partsOf, type MemberDialer } from './way.ts'
@@ -242,8 +242,9 @@ class MemberChannel implements Channel {
     if (last?.pending === 0) release(last)
     // Loading the TLS files takes longer than connecting.
     const trust = last && last.material === material ? last.trust : trustFor(url, material)
-    const client = clientFor(url, trust, bridge?.path)
-    this.#current = { client, route, bridge, material, trust, pending: 0, answers: 0, abandoned: false }
+    const drop = new AbortController()
+    const client = clientFor(url, withSocketSignal(trust, drop.signal), bridge?.path)
+    this.#current = { client, drop, route, bridge, material, trust, pending: 0, answers: 0, abandoned: false }
     return this.#current
   }
 
@@ -288,13 +289,17 @@ function unlessAborted<Value>(promise: Promise<Value>, signal?: AbortSignal): Pr
   })
 }
 
-function release({ client, bridge }: Connection): void {
+function release({ client, drop, bridge, pending }: Connection): void {
+  const isReady = client.getChannel().getConnectivityState(false) === connectivityState.READY
   client.close()
+  if (!isReady && pending === 0) drop.abort()
   bridge?.close()
 }
 
 interface Connection {
   readonly client: Client
+  /** Destroys the client's sockets. */
+  readonly drop: AbortController
   readonly route: Route
   /** The SSH tunnel to the member. Absent for the direct route. */
   readonly bridge: Bridge | undefined

@@ -1,4 +1,5 @@
-import { connect, createServer, type Socket } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Duplex, PassThrough } from 'node:stream'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
@@ -7,7 +8,7 @@ import type { EtcdEndpoint } from './cluster.ts'
 import { EtcdError } from './errors.ts'
 import { writeKey } from '../../../test/support/etcd3-requests.ts'
 import { createEtcdPool, type EtcdPool } from './pool.ts'
-import { eventually } from '../../../test/support/until.ts'
+import { eventually, until } from '../../../test/support/until.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
 import { clientUrl } from '../../../dsl/etcd/layout.ts'
 
@@ -72,6 +73,31 @@ test('a port that now accepts connections without an answer is no longer reporte
     server.close()
   }
 })
+
+test.each(['http', 'https'])(
+  'an %s connection is closed even if its handshake never finishes',
+  async (scheme) => {
+    const links: Socket[] = []
+    const server = createServer((link) => links.push(link.resume().on('error', Boolean)))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const { port } = server.address() as AddressInfo
+    const channel = openChannel({ host: 'a', url: `${scheme}://127.0.0.1:${port}` })
+    const ask = () => channel.call('Status', {}, { timeoutMs: 500 })
+    const untilOpen = (count: number) =>
+      until(`${count} open connections`, () => links.filter((link) => !link.closed).length === count, 30_000)
+    try {
+      for (let call = 0; call < 3; call++)
+        await expect(ask()).rejects.toMatchObject({ code: 'noAnswerInTime' })
+      await untilOpen(1)
+      channel.close()
+      await untilOpen(0)
+    } finally {
+      channel.close()
+      for (const link of links) link.destroy()
+      server.close()
+    }
+  },
+)
 
 test('a silent connection, as after a power loss, is not used again', async () => {
   const layout = etcd.inventory.etcd['a']

@@ -1,4 +1,5 @@
-import { isIP } from 'node:net'
+import { isIP, type Socket } from 'node:net'
+import { addAbortSignal } from 'node:stream'
 import { checkServerIdentity } from 'node:tls'
 import {
   type ChannelCredentials,
@@ -43,6 +44,19 @@ export function trustFor(url: string, { ca, cert, key }: Partial<TlsMaterial> = 
   return credentials.createSsl(ca ?? null, key ?? null, cert ?? null, {
     checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate),
   })
+}
+
+/**
+ * Returns credentials whose sockets are destroyed when `signal` aborts. Closing a client leaves a socket open until its
+ * handshake finishes, which can be never. Source: @grpc/grpc-js 1.14.7, `unref` in src/subchannel.ts.
+ */
+export function withSocketSignal(trust: ChannelCredentials, signal: AbortSignal): ChannelCredentials {
+  const value: ChannelCredentials['_createSecureConnector'] = (...target) => {
+    const connector = trust._createSecureConnector(...target)
+    const connect = (socket: Socket) => connector.connect(addAbortSignal(signal, socket.on('error', Boolean)))
+    return Object.create(connector, { connect: { value: connect } })
+  }
+  return Object.create(trust, { _createSecureConnector: { value } })
 }
 
 export interface CallLimits {
