@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { unlessAborted } from '../activities/common/unless-aborted.ts'
 
 /**
  * Runs `work` with a signal that aborts on Ctrl-C, `kill` or a closed terminal, so that the command can clean up before
@@ -21,11 +22,5 @@ export async function withInterrupt<Value>(
 export const untilInterrupted = (): Promise<unknown> => withInterrupt((signal) => once(signal, 'abort'))
 
 /** Rejects when the signal aborts. The work itself continues until the process exits. */
-export function interruptible<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
-  return new Promise((resolve, reject) => {
-    const interrupted = (): void => reject(new Error('Interrupted.'))
-    if (signal.aborted) interrupted()
-    signal.addEventListener('abort', interrupted, { once: true })
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', interrupted))
-  })
-}
+export const interruptible = <Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> =>
+  unlessAborted(work, signal, () => new Error('Interrupted.'))

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { unlessAborted } from './unless-aborted.ts'
 
 interface Limits {
   readonly ms: number
@@ -22,16 +23,9 @@ export async function withinTime<Value>(
   outer.addEventListener('abort', abort, { once: true })
   const timer = setTimeout(() => own.abort(overdue()), ms)
   try {
-    return await Promise.race([aborted(own.signal), run(own.signal)])
+    return await unlessAborted(run(own.signal), own.signal)
   } finally {
     clearTimeout(timer)
     outer.removeEventListener('abort', abort)
   }
-}
-
-function aborted(signal: AbortSignal): Promise<never> {
-  return new Promise((_, reject) => {
-    if (signal.aborted) reject(signal.reason)
-    else signal.addEventListener('abort', () => reject(signal.reason), { once: true })
-  })
 }

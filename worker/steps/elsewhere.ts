@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import {
   WorkflowExecutionAlreadyStartedError,
   WorkflowFailedError,
@@ -7,6 +6,7 @@ import {
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
 import type { ExternalActivityCall } from '../../activities/engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../../activities/common/failure.ts'
+import { unlessAborted } from '../../activities/common/unless-aborted.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { waitForResult } from '../../dsl/util/temporal-result.ts'
 import type { ElsewhereRequest, ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
@@ -34,11 +34,8 @@ export async function runExternalActivity(
       if (error instanceof WorkflowExecutionAlreadyStartedError) return client.workflow.getHandle(workflowId)
       throw error
     })
-  const aborted = once(signal, 'abort').then((): never => {
-    throw signal.reason
-  })
   try {
-    return await Promise.race([waitForResult(handle), aborted])
+    return await unlessAborted(waitForResult(handle), signal)
   } catch (error) {
     throw error instanceof WorkflowFailedError ? failureOf(error, request) : error
   }

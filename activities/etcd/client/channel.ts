@@ -1,5 +1,6 @@
 import { type ChannelCredentials, type Client, connectivityState, status } from '@grpc/grpc-js'
 import { type AllTimeouts, timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
+import { unlessAborted } from '../../common/unless-aborted.ts'
 import { type Bridge, openBridge } from './bridge.ts'
 import { EtcdError, type Silence } from './errors.ts'
 import { type CallLimits, streamCall, clientFor, trustFor, unaryCall, withSocketSignal } from './grpc-call.ts'
@@ -207,9 +208,8 @@ class MemberChannel implements Channel {
     const opening =
       this.#opening.get(key) ?? this.#open(material, timeoutMs, from).finally(() => this.#opening.delete(key))
     this.#opening.set(key, opening)
-    const opened = await unlessAborted(opening, signal)
-    if (opened) return opened
-    throw new EtcdError({ ...this.#target, call: method, words: 'Cancelled', grpcCode: status.CANCELLED })
+    const cancelled = { call: method, words: 'Cancelled', grpcCode: status.CANCELLED }
+    return unlessAborted(opening, signal, () => new EtcdError({ ...this.#target, ...cancelled }))
   }
 
   #usable(material: TlsMaterial | undefined, from: Origin): Connection | undefined {
@@ -278,16 +278,6 @@ export const onlyReads = (method: string, request: object): boolean =>
 
 const needsLeader = (method: string, request: object): boolean =>
   method !== 'Status' && method !== 'HashKV' && !('linearizable' in request && !request.linearizable)
-
-/** Returns `undefined` if the signal aborts first. */
-function unlessAborted<Value>(promise: Promise<Value>, signal?: AbortSignal): Promise<Value | undefined> {
-  return new Promise((resolve, reject) => {
-    const abort = () => resolve(undefined)
-    if (signal?.aborted) abort()
-    signal?.addEventListener('abort', abort, { once: true })
-    void promise.then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort))
-  })
-}
 
 function release({ client, drop, bridge, pending }: Connection): void {
   const isReady = client.getChannel().getConnectivityState(false) === connectivityState.READY

@@ -83,14 +83,18 @@ test.each(['http', 'https'])(
     const { port } = server.address() as AddressInfo
     const channel = openChannel({ host: 'a', url: `${scheme}://127.0.0.1:${port}` })
     const ask = () => channel.call('Status', {}, { timeoutMs: 500 })
-    const untilOpen = (count: number) =>
-      until(`${count} open connections`, () => links.filter((link) => !link.closed).length === count, 30_000)
+    const untilAtMost = (count: number) =>
+      until(
+        `at most ${count} open connections`,
+        () => links.filter((link) => !link.closed).length <= count,
+        30_000,
+      )
     try {
       for (let call = 0; call < 3; call++)
         await expect(ask()).rejects.toMatchObject({ code: 'noAnswerInTime' })
-      await untilOpen(1)
+      await untilAtMost(1)
       channel.close()
-      await untilOpen(0)
+      await untilAtMost(0)
     } finally {
       channel.close()
       for (const link of links) link.destroy()

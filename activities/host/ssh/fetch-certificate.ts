@@ -5,14 +5,15 @@ import { byte, encoded, Packets, type WireField, type WireReader } from './wire.
 /** Source: RFC 4253, section 12, and RFC 5656, section 7.1. */
 const [offer, exchange, reply] = [20, 30, 31]
 
-const certificateTypes = [
+export const hostKeyAlgorithms = [
   'ssh-ed25519',
   'ecdsa-sha2-nistp256',
   'ecdsa-sha2-nistp384',
   'ecdsa-sha2-nistp521',
   'rsa-sha2-512',
   'rsa-sha2-256',
-].map((type) => `${type}-cert-v01@openssh.com`)
+] as const
+const certificateTypes = hostKeyAlgorithms.map((type) => `${type}-cert-v01@openssh.com`)
 
 /** Supported key exchange methods, each with a generator for its public value. */
 const methods: Readonly<Record<string, () => Buffer>> = {

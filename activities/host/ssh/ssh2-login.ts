@@ -7,7 +7,7 @@ import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { dialWithin } from './race.ts'
 import type { Connection } from './connection.ts'
-import { fetchCertificate } from './fetch-certificate.ts'
+import { fetchCertificate, hostKeyAlgorithms } from './fetch-certificate.ts'
 import { type CertifiedKey, judgeHostCertificate } from './host-certificate.ts'
 import { ChannelRefused, type ConnectSettings, Login, LoginRefused } from './login.ts'
 import { authoritiesFor, fingerprint, judgeHostKey, knownHostName, knownKeyTypes } from './known-hosts.ts'
@@ -200,15 +200,6 @@ function clientConfig(
     algorithms: { serverHostKey: preferKnown(types) },
   }
 }
-
-const hostKeyAlgorithms: readonly ServerHostKeyAlgorithm[] = [
-  'ssh-ed25519',
-  'ecdsa-sha2-nistp256',
-  'ecdsa-sha2-nistp384',
-  'ecdsa-sha2-nistp521',
-  'rsa-sha2-512',
-  'rsa-sha2-256',
-]
 
 /** Orders the algorithms so that a host with several keys presents one that known_hosts contains. */
 function preferKnown(types: readonly string[]): ServerHostKeyAlgorithm[] {
