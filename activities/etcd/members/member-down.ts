@@ -23,7 +23,7 @@ import { attempt } from '../../common/failure.ts'
 
 export const memberDown = defineAction({
   name: 'etcd.member.down',
-  title: 'check that a member is really down',
+  title: 'check whether a member is down',
   doc: 'Checks whether a member is down or only unreachable from the worker. Sends it a request, probes its ports from every other host of the cluster, and checks the process, ports and service on its own host over SSH. A host that is reachable over SSH can be fenced. An unreachable host may still be running etcd.',
   effect: 'read',
   needs: ['api', 'host'],
