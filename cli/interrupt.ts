@@ -1,5 +1,4 @@
 import { once } from 'node:events'
-import { unlessAborted } from '../activities/common/unless-aborted.ts'
 
 /**
  * Runs `work` with a signal that aborts on Ctrl-C, `kill` or a closed terminal, so that the command can clean up before
@@ -20,7 +19,3 @@ export async function withInterrupt<Value>(
 }
 
 export const untilInterrupted = (): Promise<unknown> => withInterrupt((signal) => once(signal, 'abort'))
-
-/** Rejects when the signal aborts. The work itself continues until the process exits. */
-export const interruptible = <Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> =>
-  unlessAborted(work, signal, () => new Error('Interrupted.'))

@@ -2,7 +2,6 @@ import type { Plan } from '../../workflows/contract/plan.ts'
 import { type Command, type Invocation, type ExitCode, exitCodes } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { interruptible } from '../interrupt.ts'
 import { renderPlan } from '../view/plan-view.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readRunInputs, snapshotFlag } from '../files/read-inputs.ts'
@@ -33,6 +32,7 @@ cluster's lock.
     const { cluster } = inputs
     return withConnection(invocation, async (connection, stack) => {
       const { planRun } = await import('../../client/plan-run.ts')
+      const { interruptible } = await import('../stack/interruptible.ts')
       const planning = planRun(connection, { runbook, inputs, cluster, by: currentUser(environment) })
       const plan = await (stack ? interruptible(planning, stack.signal) : planning)
       const out = flags.text('out')

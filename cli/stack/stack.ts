@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { allOrFirstError } from '../../lab/lab-host.ts'
 import { createStackLab, type LabKind, type StackLab } from './lab.ts'
-import { interruptible } from '../interrupt.ts'
+import { interruptible } from './interruptible.ts'
 import { startServers } from './servers.ts'
 import { offerBinaries } from '../../lab/layout.ts'
 
