@@ -137,51 +137,25 @@ export const reportOf = (access: AssistantAccess, id: string): Promise<ToolAnswe
     const { run } = await findRecorded(store, id)
     const report = await readReport(store, run, { limits: summaryOnly })
     if (!report) throw new NoSuchRun('The audit log has no events for this run.')
-    const {
-      answer,
-      recovery,
-      restored,
-      incident,
-      incomplete,
-      troubles,
-      decisions,
-      guards,
-      cluster: members,
-    } = report
-    const {
-      workflow,
-      runbook,
-      cluster,
-      by,
-      via,
-      outcome,
-      startedMs,
-      endedMs,
-      reason,
-      inputs,
-      outputs,
-      message,
-      lost,
-    } = answer
+    const { answer, recovery, restored, troubles, decisions, guards } = report
+    const { runbook, outcome, reason, inputs, outputs, message, lost } = answer
     const shows = access.showsText(runbook)
     const texts = { reason, inputs, message, lost, outputs, recovery, restored, troubles, decisions, guards }
     return {
-      ...{
-        auditLogIntact: (await verifyRun(store, run)).ok,
-        incomplete: incomplete !== undefined,
-        ...(!shows && { withheld }),
-      },
+      auditLogIntact: (await verifyRun(store, run)).ok,
+      incomplete: report.incomplete !== undefined,
+      ...(!shows && { withheld }),
       untrusted: {
-        id: workflow,
+        id: answer.workflow,
         runbook,
-        cluster,
-        by,
-        via,
+        cluster: answer.cluster,
+        by: answer.by,
+        via: answer.via,
         outcome,
-        startedMs,
-        endedMs: outcome === 'open' ? null : endedMs,
-        incident,
-        memberChanges: members?.differences,
+        startedMs: answer.startedMs,
+        endedMs: outcome === 'open' ? null : answer.endedMs,
+        incident: report.incident,
+        memberChanges: report.cluster?.differences,
         ...(shows && texts),
       },
     }

@@ -1,5 +1,6 @@
 import type { Client, WorkflowHandle } from '@temporalio/client'
 import { defaultPayloadConverter } from '@temporalio/common'
+import { timeOf } from '../../audit/collect/fetch-run.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { Durations } from '../../workflows/contract/plan.ts'
 
@@ -67,10 +68,6 @@ type Payload = Parameters<typeof defaultPayloadConverter.fromPayload>[0]
 function stepIn(payload: Payload | undefined): string | undefined {
   const { step, undo } = recordOf(payload && defaultPayloadConverter.fromPayload(payload))
   return typeof step === 'string' && undo !== true ? step : undefined
-}
-
-function timeOf({ eventTime }: Event): number {
-  return Number(eventTime?.seconds ?? 0) * 1000 + Math.round((eventTime?.nanos ?? 0) / 1e6)
 }
 
 function medians(runs: readonly (readonly Measured[])[]): Durations {

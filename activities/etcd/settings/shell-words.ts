@@ -1,3 +1,4 @@
+import { lineEnd } from '../../../dsl/yaml/source.ts'
 import { doubleQuoted, encodings, singleQuoted } from './quotes.ts'
 import { assigned, inside, joined, type Piece, piece, type Word } from './word.ts'
 
@@ -61,11 +62,6 @@ export function assignments(command: readonly Word[]) {
   const others = command.findIndex(({ text }, index) => index >= leading && !/^[A-Za-z_]\w*=/.test(text))
   const words = command.slice(leading, others < 0 ? undefined : others)
   return { words, alone: others < 0 }
-}
-
-function lineEnd(text: string, from: number): number {
-  const at = text.indexOf('\n', from)
-  return at < 0 ? text.length : at
 }
 
 function afterHeredocs(script: string, from: number, delimiters: readonly string[]): number {
