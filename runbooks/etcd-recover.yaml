@@ -83,10 +83,11 @@ steps:
             call: etcd.prepare-restore
             with: { approved: '${{ !inputs.prepare }}' }
             onFailure: rollback
-          - if: steps.choice.way == "snapshot" # The preparation may have found a backup or some changes unusable.
-            set:
-              lost: '${{ steps.prepared.restore.point.revision < steps.prepared.choice.point.revision ?
-                steps.prepared.restore.lost : steps.prepared.choice.survey.snapshot.loses }}'
+          - if: steps.choice.way == "snapshot" || steps.prepared.choice.revision < vars.survey.knownRevision
+            set: # The preparation may have found a backup or some changes unusable, or the survivor behind them.
+              lost:
+                '${{ steps.choice.way == "snapshot" && steps.prepared.restore.point.revision >= steps.prepared.choice.point.revision ?
+                steps.prepared.choice.survey.snapshot.loses : steps.prepared.restore.lost }}'
               survey: ${{ steps.prepared.choice.survey }}
           - id: replaced
             call: etcd.replace-cluster

@@ -32,6 +32,13 @@ export async function readBackups(inventory: Inventory, names: readonly string[]
       const search = { read: verify ? 'all' : 'end', everywhere: true } as const
       const latest = newest && (await findLatestPoint(context, cluster, found, newest, search))
       const restorable = await findRanges(context, cluster, found)
+      // The ranges come from file names, so they do not end at a damaged segment.
+      const endMs = latest?.problems.length ? Date.parse(latest.wholeUntil || latest.takenAt) : Infinity
+      const ranges = restorable.ranges.map((range) =>
+        verify && range.timeline === latest?.timeline
+          ? { ...range, untilMs: Math.max(range.fromMs, Math.min(range.untilMs, endMs)) }
+          : range,
+      )
       const keys = new Map(
         kept.found.backups.map(({ manifest: { recipients } }) => [recipients.join(), recipients]),
       )
@@ -49,7 +56,7 @@ export async function readBackups(inventory: Inventory, names: readonly string[]
         cluster: name,
         backups: kept.backups,
         latest: latest ?? null,
-        timelines: timelineViews(found, restorable.ranges),
+        timelines: timelineViews(found, ranges),
         unknown,
       }
     }

@@ -2,7 +2,9 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { parseSegmentName } from '../../activities/etcd/changes/piece.ts'
-import { approve, failureOf, waitingOf } from '../hosts/decisions.ts'
+import { readBackups } from '../../cli/etcd/read-backups.ts'
+import { loadInventory } from '../../worker/inventory/inventory.ts'
+import { approve, waitingOf } from '../hosts/decisions.ts'
 import { untilStored } from '../support/changes.ts'
 import { otherClient } from '../support/keys.ts'
 import { setBackup } from '../support/object-store.ts'
@@ -59,30 +61,70 @@ const recover = (inputs: object = {}) =>
 const keys = () => onSecondMember((client) => client.getAll().prefix('key/').keys())
 const codesOf = async (run: Started) => (await waitingOf(run)).approval?.consequences?.map(({ code }) => code)
 
-async function untilDamageIsFound() {
+test('the first question proposes the survivor, and the result counts the write that it lacks', async () => {
   const recovering = await recover()
-  await until('the damage to be found', async () => (await waitingOf(recovering)).ask === 2)
-  expect((await waitingOf(recovering)).approval?.harm?.revision).toBe(revisions['intact'])
-  expect(await codesOf(recovering)).toContain('newer-survivor')
-  return recovering
-}
-
-test('the second question offers the survivor, whose recovery says what the backups have', async () => {
-  const refused = await untilDamageIsFound()
-  await refused.handle.executeUpdate('reject', { args: [{ by: 'ada' }] })
-  await failureOf(refused.handle)
-  const recovering = await recover({ way: 'survivor' })
-  expect(await codesOf(recovering)).toContain('backup-may-be-newer')
+  expect(await codesOf(recovering)).toContain('survivor')
+  expect(await codesOf(recovering)).not.toContain('backup-may-be-newer')
   await approve(recovering)
-  expect((await recovering.result()).outputs['because']).toContain(`at revision ${revisions['late']},`)
+  expect((await recovering.result()).outputs).toMatchObject({
+    way: 'survivor',
+    because: expect.stringContaining(`the latest valid backup is at ${revisions['intact']},`),
+    lost: expect.stringContaining(`At least revisions ${revisions['late']} to ${revisions['late']}.`),
+  })
   expect(await keys()).toEqual(['key/damaged', 'key/intact', 'key/survived'])
 })
 
-test('if the backup is restored anyway, the result names the revision that was reached', async () => {
-  const recovering = await untilDamageIsFound()
+test('if the backup is restored anyway, the first question and the result name the revision that it reaches', async () => {
+  const recovering = await recover({ way: 'snapshot' })
+  expect(await waitingOf(recovering)).toMatchObject({
+    ask: 1,
+    approval: { harm: { revision: revisions['intact'] } },
+  })
+  await until(
+    'the survivor to be read',
+    async () => (await codesOf(recovering))?.includes('newer-survivor') === true,
+  )
+  await approve(recovering)
+  expect((await recovering.result()).outputs['lost']).toMatch(
+    new RegExp(
+      `^The writes after revision ${revisions['intact']}\\..*known revision \\(${revisions['late']}\\)`,
+    ),
+  )
+  expect(await keys()).toEqual(['key/intact'])
+})
+
+test('without a survivor, the damage is found while the question is open, and the run asks again', async () => {
+  rmSync(join(world.lab.host('h1').layout.dataDir, 'member'), { recursive: true })
+  const recovering = await recover()
+  await until('the damage to be found', async () => (await waitingOf(recovering)).ask === 2)
+  expect((await waitingOf(recovering)).approval?.harm?.revision).toBe(revisions['intact'])
   await approve(recovering)
   expect((await recovering.result()).outputs['lost']).toMatch(
     new RegExp(`^After revision ${revisions['intact']}: .*up to ${revisions['late']}\\.`),
   )
   expect(await keys()).toEqual(['key/intact'])
+})
+
+test('over an empty majority, the survivor is chosen before the cluster stops', async () => {
+  await Promise.all(['h2', 'h3'].map((host) => world.lab.startHost(host)))
+  await until('the empty cluster to serve', () =>
+    keys().then(
+      () => true,
+      () => false,
+    ),
+  )
+  const restoring = await startRun(world.connection, 'etcd-restore-over', {
+    cluster: 'demo',
+    stable: '500ms',
+  })
+  expect(await codesOf(restoring)).toContain('survivor')
+  await approve(restoring)
+  expect((await restoring.result()).outputs['restoredRevision']).toBe(revisions['survived'])
+  expect(await keys()).toEqual(['key/damaged', 'key/intact', 'key/survived'])
+})
+
+test('the verified restorable times end at the damage', async () => {
+  const [found] = await readBackups(await loadInventory(world.lab.inventory), ['demo'], true)
+  expect(found?.latest?.revision).toBe(revisions['intact'])
+  expect(found?.timelines.at(-1)?.ranges.at(-1)?.until).toBe(found?.latest?.wholeUntil)
 })

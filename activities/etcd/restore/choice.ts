@@ -27,6 +27,7 @@ export const surveyed = fieldsFrom(
   ...(['backups', 'newestBackup', 'point', 'rejected', 'timeline', 'lineage', 'conflicts'] as const),
 )
   .extend({
+    claimedRevision: z.int().default(0),
     hosts: z.array(
       fieldsFrom(hostView, 'host', 'member', 'reachable', 'service', 'data', 'readable', 'clusterId').extend({
         leaderLostAt: hostView.shape.leaderLostAt.default(''),

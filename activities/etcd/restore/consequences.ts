@@ -1,4 +1,4 @@
-import { otherWay } from './choice.ts'
+import { otherWay, type RecoveryChoice } from './choice.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { ledUntil } from '../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
@@ -33,7 +33,7 @@ export function consequencesOfRecovery(
       'back it up and stop it.',
     ),
     ...(way === 'start' ? ofStart(asked) : ofRestore(asked, figures)),
-    ...ofOtherHistories(asked),
+    ...ofOtherHistories(asked.choice, isCutShort(asked.choice, figures.point)),
     ...consequence(
       'confirmation',
       'hosts-stay-off',
@@ -44,7 +44,7 @@ export function consequencesOfRecovery(
 }
 
 /** Names the copies whose own writes a recovery gives up. */
-function ofOtherHistories({ choice: { survey, way, host, path } }: RecoveryQuestion): FoundConsequence[] {
+function ofOtherHistories({ survey, way, host, path }: RecoveryChoice, isShort: boolean) {
   const isUsed = (one: (typeof survey.conflicts)[number]) =>
     way === 'snapshot' ? one.path === path : way === 'survivor' && one.path === '' && one.host === host
   const others = survey.conflicts.filter((one) => !isUsed(one))
@@ -61,7 +61,7 @@ function ofOtherHistories({ choice: { survey, way, host, path } }: RecoveryQuest
     ...consequence(
       'note',
       'kept-history',
-      used !== undefined && `The cluster will have all writes in ${used.text}.`,
+      used !== undefined && !isShort && `The cluster will have all writes in ${used.text}.`,
     ),
     ...consequence(
       'loss',
@@ -176,7 +176,9 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning,
         !planned &&
         (survey.recommend === 'survivor' || isOvertaken) &&
         `The data on ${survey.survivor.host} may be newer than this snapshot. To use it, reject and run ${otherWay(choice, 'survivor')}.`,
-      'a survivor may have newer data.',
+      isOvertaken
+        ? `a survivor is at revision ${survey.survivor.revision}, this backup at ${point.revision || choice.revision}.`
+        : 'a survivor may have newer data.',
     ),
     ...consequence(
       'warning',

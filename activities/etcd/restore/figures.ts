@@ -44,9 +44,10 @@ export type RecoveryFigures = ReturnType<typeof figuresOf>
 export const chosenBackup = ({ survey, host, path }: RecoveryChoice, plan: RecoveryQuestion['plan']) =>
   survey.backups.find((one) => one.host === host && one.path === path) ?? plan.backups[0]
 
-/** True if a damaged or missing segment of the continuous backup ended the changes before the chosen point. */
-export const isCutShort = ({ point }: RecoveryChoice, reached: RestorePoint) =>
-  reached.revision < point.revision
+/** True if a damaged or missing segment of the continuous backup ended the changes early. */
+export const isCutShort = ({ point, survey, way, named, planned }: RecoveryChoice, reached: RestorePoint) =>
+  reached.revision <
+  Math.max(point.revision, way !== 'snapshot' || named || planned ? 0 : survey.claimedRevision)
 
 export function figuresOf({
   choice,
@@ -125,7 +126,11 @@ function lostWrites(choice: RecoveryChoice, revision: number, keys: number, back
     }
   if (choice.way === 'survivor') {
     const { text: writes = '', entries = -1, dropped = 0 } = survey.lossByHost[choice.host] ?? {}
-    return { lost: entries === 0 && dropped === 0 ? '' : `Later writes: ${writes}`, lostRevisions: entries }
+    // Only the tested copy has replayed its log, so only its revision is exact.
+    const isOwn = choice.path && survey.conflicts.length === 0 && survey.newestBackup.ownership === 'own'
+    const saved = isOwn ? Math.max(survey.claimedRevision, survey.snapshot.revision) : 0
+    const later = `${revision < saved ? `At least revisions ${revision + 1} to ${saved}. ` : ''}Later writes:`
+    return { lost: entries === 0 && dropped === 0 ? '' : `${later} ${writes}`, lostRevisions: entries }
   }
   if (choice.planned && since.revision < 0)
     return {

@@ -204,3 +204,19 @@ test.each([
     expect(JSON.stringify(consequences).includes(`The backups reach revision ${revision}.`)).toBe(warns)
   },
 )
+
+test('changes that the survey found to end early are named, and are not covered by an approval in advance', () => {
+  const conflicts = [{ kind: 'backup', host: 'h9', path: '/b1', text: 'the backup' }]
+  const asked = (claimedRevision: number) =>
+    question({ survey: { point, claimedRevision, conflicts } }, { sent: withChanges, snapshot, point })
+  expect(asked(110)).toMatchObject({
+    asChosen: true,
+    consequences: expect.stringContaining('will have all writes'),
+  })
+  expect(asked(120)).toMatchObject({
+    asChosen: false,
+    brief: expect.stringMatching(/first unusable change.*a survivor is at revision 118, this backup at 110/s),
+    consequences: expect.not.stringContaining('will have all writes'),
+    evidence: 'h1 (etcd-1): etcd stopped.',
+  })
+})

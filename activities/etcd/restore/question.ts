@@ -8,7 +8,7 @@ import { definePureAction } from '../../engine/action/pure-action.ts'
 import { restorePoint } from '../changes/point.ts'
 import { branchPoint } from './begin-timeline.ts'
 import { consequencesOfRecovery } from './consequences.ts'
-import { figuresOf, isCutShort, recoveryQuestion } from './figures.ts'
+import { figuresOf, recoveryQuestion } from './figures.ts'
 import { replacedLeases } from './replace-leases.ts'
 
 const text = z.string()
@@ -76,7 +76,8 @@ export const recoverQuestion = definePureAction({
     const textOf = (...kinds: readonly ConsequenceKind[]) =>
       capitalized(list.flatMap((one) => (kinds.includes(one.kind) ? one.text : [])).join('\n'))
     const findings = survey.summary.split('\n').slice(1)
-    if (isCutShort(asked.choice, figures.point)) findings.unshift('Before the unusable changes were found:')
+    if (figures.point.revision < asked.choice.point.revision)
+      findings.unshift('Before the unusable changes were found:')
     return {
       ...figures,
       list,

@@ -161,6 +161,7 @@ export const survey = z.strictObject({
   point: restorePoint.describe(
     'The latest restore point in the continuous backup. The path is "" if there is no restore point',
   ),
+  claimedRevision: whole.describe('The revision that the names of the segments reach; 0 without changes'),
   rejected: z.array(text).describe('For each newer backup, the reason why it is unusable'),
   survivor: choice.describe('Rebuilding the cluster from the most up-to-date data directory'),
   snapshot: choice.describe('Restoring the newest valid backup and applying the later changes'),
@@ -210,6 +211,7 @@ export function completeSurvey(given: Values): Json {
     differ: '',
     mendFirst: '',
     knownRevision: 0,
+    claimedRevision: 0,
     whyRevisionUnknown: '',
     whyIndexUnknown: '',
     verdict: works ? 'no' : 'yes',

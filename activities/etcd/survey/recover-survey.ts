@@ -8,13 +8,15 @@ import { askingEachHostOnce, observe } from '../observe/observe.ts'
 import { hostViewOf } from './host-view.ts'
 import { readRepository, type Repository } from '../backup/repository.ts'
 import { clusterOfMembers } from '../rules/recovery.ts'
-import { reportRecovery } from './recovery-report.ts'
+import { dependsOnChanges, reportRecovery } from './recovery-report.ts'
 import { completeSurvey, survey } from '../restore/survey-view.ts'
 import type { Backup } from '../backup/store.ts'
 import { lineageIn } from '../history/expected.ts'
 import { withHistory } from '../observe/history.ts'
 import { historyToRecover } from './lost-history.ts'
 import { lostCopies } from '../history/copy.ts'
+import { ActionError, attempt } from '../../common/failure.ts'
+import { withinTime } from '../../common/within-time.ts'
 
 const mostBytes = 16 * 2 ** 20
 
@@ -70,7 +72,16 @@ export const recoverSurvey = defineAction({
       describeBackups(context, found, verify, defer === 'nothing' ? Infinity : mostBytes),
       compare ? compareCopies({ context, cluster }, hosts) : { differ: '', unknown: [] },
     ])
-    const point = await findLatestPoint(context, cluster, found, newest, { read: 'end' })
+    const find = (read: 'all' | 'end', signal = context.signal) =>
+      findLatestPoint({ ...context, signal }, cluster, found, newest, { read })
+    const named = await find('end')
+    const limits = { ms: defer === 'nothing' ? 60_000 : 3000, signal: context.signal }
+    const late = () => new ActionError(`The continuous backup was not verified within ${limits.ms / 1000} s.`)
+    const read =
+      named && verify > 0 && (lost || dependsOnChanges(hosts, named))
+        ? await attempt(() => withinTime(limits, (signal) => find('all', signal), late))
+        : { value: named }
+    const point = 'value' in read ? read.value : named
     const { eras } = found.lineage
     return reportRecovery(seen, {
       timeline: (found.isConfirmed && eras[0]?.id) || '',
@@ -80,8 +91,9 @@ export const recoverSurvey = defineAction({
       newestBackup: newest,
       // A restore looks again for later changes if there are none, and would find the backups of the wrong history.
       ...(point && (!lost || point.changesPath !== '') && { point }),
+      claimedRevision: named?.changesPath ? named.revision : 0,
       differ: compared.differ,
-      unknown: [...unknown, ...compared.unknown],
+      unknown: [...unknown, ...compared.unknown, ...('why' in read ? [read.why] : [])],
     })
   },
 })

@@ -9,10 +9,11 @@ import {
   wiped,
 } from '../../../test/support/samples/survey.ts'
 import { noBackup } from '../backup/view.ts'
+import { noPoint } from '../changes/point.ts'
 import { statusAnswer } from '../client/answers.ts'
 import type { ObservedHost } from '../observe/observation.ts'
 import type { RecoverySurvey } from '../restore/survey-view.ts'
-import { type Kept, reportRecovery } from './recovery-report.ts'
+import { dependsOnChanges, type Kept, reportRecovery } from './recovery-report.ts'
 
 type Host = Partial<ObservedHost>
 
@@ -262,4 +263,16 @@ test.each<[string, Host, RegExp]>([
     recommend: 'none',
     because: expect.stringMatching(because),
   })
+})
+
+test.each([
+  ['between the snapshot and the end of the changes', 'there', 150, true],
+  ['that has not been read', 'there', 0, true],
+  ['at the snapshot', 'there', 100, false],
+  ['at the end of the changes', 'there', 200, false],
+  ['without data', 'none', 0, false],
+] as const)('with a member %s, the choice depends on the changes', (_where, data, revision, depends) => {
+  const [host] = judged([{}]).hosts
+  const point = { ...noPoint, snapshotRevision: 100, revision: 200 }
+  expect(dependsOnChanges(host ? [{ ...host, data, revision }] : [], point)).toBe(depends)
 })

@@ -28,6 +28,7 @@ export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
   /** The hosts and buckets whose backups could not be listed. */
   readonly unreadHosts: readonly string[]
   readonly point?: RestorePoint
+  readonly claimedRevision?: number
   /** A sentence that lists stopped members with differing data; "" if no difference was found. */
   readonly differ: string
   readonly unknown: readonly string[]
@@ -37,14 +38,15 @@ export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
 export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const { lost: verdict, recoverable, why, voters } = seen.quorum
   const hosts = seen.hosts.map(hostViewOf)
-  const { backups, newestBackup, point = noPoint } = kept
+  const { backups, newestBackup, point = noPoint, claimedRevision = 0 } = kept
   const [ofBackups = ''] = newestBackup.ownership === 'unknown' ? [] : kept.lineage
   const wanted = historyToRecover(seen)
   const clusterId = wanted?.clusterId || mostCommon(seen.hosts.map(clusterOn), ofBackups) || ofBackups
   const isWanted = (view: HostView) =>
     view.clusterId === clusterId && (wanted?.hosts.includes(view.host) ?? true)
   const own = hosts.filter((host) => isWanted(host) && clusterId !== '')
-  const saved = [...backups, point].filter((each) => each.clusterId === clusterId)
+  const claimed = { ...point, revision: Math.max(point.revision, claimedRevision) }
+  const saved = [...backups, claimed].filter((each) => each.clusterId === clusterId)
   const known: Known = {
     clusterId,
     knownRevision: Math.max(0, ...[...own, ...saved].map(({ revision }) => revision)),
@@ -107,6 +109,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     backups: [...backups],
     newestBackup,
     point,
+    claimedRevision,
     rejected: rejectedBefore(newestBackup, rivals),
     survivor,
     snapshot,
@@ -120,6 +123,11 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     summary: summaryOf({ ...kept, hosts, why, survivor, snapshot, recommend, because }),
   }
 }
+
+/** True if a member may be ahead of the snapshot, so that only the changes make the backup the better source. */
+export const dependsOnChanges = (hosts: readonly HostView[], { revision, snapshotRevision }: RestorePoint) =>
+  hosts.every((host) => host.revision < revision) &&
+  hosts.some((host) => host.data === 'there' && (host.revision === 0 || host.revision > snapshotRevision))
 
 function mayBeNeedless({ hosts, quorum }: Observation): string {
   const withData = hosts.filter((host) => host.member !== '' && hostViewOf(host).data === 'there')
