@@ -38,7 +38,7 @@ export function labInventory(lab: LabInventory): string {
       }),
     hostsComment +
       section('hosts', Object.fromEntries(lab.hosts.map((host) => [host.name, hostEntry(host)]))),
-    clustersComment + section('clusters', lab.clusters),
+    clustersComment + yamlText({ clusters: lab.clusters }),
   ].join('\n\n')
 }
 

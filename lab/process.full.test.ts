@@ -37,6 +37,7 @@ describe('a lab', () => {
 
   test('writes a valid inventory with all hosts, members and spares', () => {
     const text = readFileSync(lab.inventory, 'utf8')
+    expect(text).toMatch(/[^\n]\n$/)
     const read = readInventory({ file: lab.inventory, text, baseDirectory: lab.directory, home: '/' })
     const host = lab.host('h4')
     expect(read).toMatchObject({

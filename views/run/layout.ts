@@ -43,7 +43,7 @@ export function runLayout(run: ShownRun & Parameters<typeof headlineLines>[0]) {
       lacksWorker(run) &&
         toned(
           'warn',
-          'No worker is responding for this run: all are busy, or none is running (`quorate worker`).',
+          'No worker is responding for this run: all are busy or outdated (`quorate doctor`), or none is running (`quorate worker`).',
         ),
     ),
     isPaused: open && status?.paused !== undefined,

@@ -187,7 +187,7 @@ export class RunSession implements Decidable {
   }
 
   withdrawn(): void {
-    const message = 'the run withdrew the question because it no longer applied'
+    const message = 'the run withdrew the question because it no longer applied, and may ask again'
     this.note({ kind: 'expired', ask: this.#asked, message })
   }
 
