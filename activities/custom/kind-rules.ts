@@ -12,17 +12,17 @@ export function refusalsOfStop(
   if (target === undefined) return []
   const unwell = seen.filter((member) => member !== target && !member.healthy)
   const isDivided = rule === 'primary' && leadersIn(seen).length > 1
-  const whys: readonly (readonly [Refusal['guard'], string | false | undefined])[] = [
+  const reasons: readonly (readonly [Refusal['guard'], string | false | undefined])[] = [
     [
       'health',
       target.serves !== 'no' &&
         unwell.length > 0 &&
-        `all other members must be healthy, but ${whysOf(unwell)}.`,
+        `all other members must be healthy, but ${whys(unwell)}.`,
     ],
     ['leader', isDivided && leaderProblem(rule, seen)],
     ['quorum', whyTooFew(rule, seen, target)],
   ]
-  return whys.flatMap(([guard, why]) => (typeof why === 'string' ? [{ guard, why }] : []))
+  return reasons.flatMap(([guard, why]) => (typeof why === 'string' ? [{ guard, why }] : []))
 }
 
 function whyTooFew(
@@ -52,8 +52,8 @@ export function refusalsOfRecovery(rule: SafetyRule, seen: readonly MemberStatus
   if (standingUnder(rule, atBest).margin < 0) return []
   const wayOut =
     'An unhealthy member may still be running. If you are certain that these members are not serving clients, start the run with --override quorum.'
-  return [{ guard: 'quorum', why: `${whysOf(seen.filter(({ serves }) => serves === 'unknown'))}. ${wayOut}` }]
+  return [{ guard: 'quorum', why: `${whys(seen.filter(({ serves }) => serves === 'unknown'))}. ${wayOut}` }]
 }
 
-const whysOf = (members: readonly MemberStatus[]): string =>
+export const whys = (members: readonly Pick<MemberStatus, 'why'>[]): string =>
   members.map(({ why }) => why.replace(/\.$/, '')).join('; ')

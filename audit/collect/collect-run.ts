@@ -1,3 +1,4 @@
+import { iso } from '../../dsl/util/duration.ts'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { Client } from '@temporalio/client'
@@ -108,5 +109,3 @@ async function copyHistories(store: Store, { executions }: FetchedRun, redactor:
   }
   return copies
 }
-
-const iso = (ms: number): string => new Date(ms).toISOString()

@@ -1,4 +1,4 @@
-import { recordOf } from '../../dsl/util/json.ts'
+import { recordsIn } from '../../dsl/util/json.ts'
 import type { RunReader } from '../record/reader.ts'
 import { RecoveryCollector } from './recovery.ts'
 import { lostSurveyIn, surveyedMembers } from './survey.ts'
@@ -12,7 +12,7 @@ export const etcdReader: RunReader = {
   quorumIn,
   releasedRecoveries: /^(etcd-recover|etcd-restore-|kubernetes-restore)/,
   changesMembers: /^(service\.start|etcd\.member\.)/,
-  showsChange: (action, { problems }) => action === 'recover.recheck' && listOf(problems).length > 0,
+  showsChange: (action, { problems }) => action === 'recover.recheck' && recordsIn(problems).length > 0,
   membersWithoutQuorum(action, output) {
     const survey = lostSurveyIn(action, output)
     return survey && surveyedMembers(survey)
@@ -25,13 +25,11 @@ export const etcdReader: RunReader = {
 }
 
 function firstExpiry(output: Readonly<Record<string, unknown>>) {
-  const ofMembers = listOf(output['hosts'])
+  const ofMembers = recordsIn(output['hosts'])
     .filter(({ member }) => member !== '')
-    .map(({ certificates }) => listOf(certificates))
+    .map(({ certificates }) => recordsIn(certificates))
   // An unreachable host may have the certificate that expires first.
   if (ofMembers.length === 0 || ofMembers.some((list) => list.length === 0)) return undefined
-  const all = [...ofMembers.flat(), ...listOf(output['certificates'])]
+  const all = [...ofMembers.flat(), ...recordsIn(output['certificates'])]
   return { endsMs: Math.min(...all.map(({ endsAt }) => Date.parse(String(endsAt)))) }
 }
-
-const listOf = (value: unknown) => (Array.isArray(value) ? value.map(recordOf) : [])

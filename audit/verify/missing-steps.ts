@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib'
 import { orElse } from '../../dsl/util/attempt.ts'
-import { recordOf } from '../../dsl/util/json.ts'
+import { recordOf, recordsIn } from '../../dsl/util/json.ts'
 import { countOf } from '../../dsl/util/text.ts'
 import type { AuditEvent, EventData } from '../record/event.ts'
 
@@ -114,5 +114,3 @@ function firstPayload(input: unknown) {
   const data = recordsIn(recordOf(input)['payloads'])[0]?.['data']
   return recordOf(orElse(() => JSON.parse(Buffer.from(String(data), 'base64').toString())))
 }
-
-const recordsIn = (list: unknown) => (Array.isArray(list) ? list.map(recordOf) : [])

@@ -1,5 +1,5 @@
 import { identityText } from '../../dsl/policy/person.ts'
-import { elapsed, momentText } from '../../dsl/util/duration.ts'
+import { elapsed, iso, momentText } from '../../dsl/util/duration.ts'
 import type { Command } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { limitOf } from '../flag-values.ts'
@@ -40,5 +40,3 @@ export const runs: Command = {
       })
     }),
 }
-
-const iso = (ms: number): string => new Date(ms).toISOString()

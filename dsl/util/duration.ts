@@ -103,3 +103,5 @@ export function bytesText(bytes: number): string {
 /** Formats a ratio as a percentage, such as `12 %`. */
 export const percent = (part: number, whole: number): string =>
   whole === 0 ? '0 %' : `${Math.round((100 * part) / whole)} %`
+
+export const iso = (ms: number): string => new Date(ms).toISOString()

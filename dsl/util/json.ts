@@ -61,3 +61,5 @@ export function mapValues<From, To>(
 ): Readonly<Record<string, To>> {
   return Object.fromEntries(Object.entries(map).map(([key, value]) => [key, to(value, key)]))
 }
+
+export const recordsIn = (list: unknown) => (Array.isArray(list) ? list.map(recordOf) : [])

@@ -3,6 +3,7 @@ import type { ActionContext, Disruption, Pause, Removal, DataCopy } from '../../
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { GuardName } from '../../../dsl/policy/guards.ts'
 import { checkTwice } from '../../custom/check-twice.ts'
+import { whys } from '../../custom/kind-rules.ts'
 import type { Refusal } from '../../engine/action/kind.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -152,9 +153,6 @@ function refusalsOfAlarms(
   const texts = raised.flatMap((alarm, at) => (counts(alarm) ? [alarms[at]] : []))
   return texts.length > 0 ? refusal('alarm', `an alarm is active: ${texts.join(', ')}.`) : []
 }
-
-const whys = (members: readonly MemberView[]): string =>
-  members.map(({ why }) => why.replace(/\.$/, '')).join('; ')
 
 /** Tolerates the NOSPACE alarm, because a member is paused for defragmentation, which frees space. */
 function guardPause(context: ActionContext, { cluster: name, pauses }: Pause): Promise<readonly Refusal[]> {

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { People } from '../../../chatops/core/people.ts'
 import { closeAfter } from '../../../dsl/util/attempt.ts'
-import { durationText } from '../../../dsl/util/duration.ts'
+import { durationText, iso } from '../../../dsl/util/duration.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError, setting } from '../../command.ts'
 import { limitOf, positiveDurationOf } from '../../flag-values.ts'
@@ -108,5 +108,3 @@ export const refused: Command = {
     })
   }),
 }
-
-const iso = (ms: number): string => new Date(ms).toISOString()
