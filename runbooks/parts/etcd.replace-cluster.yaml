@@ -116,7 +116,7 @@ steps:
         as: node
         steps:
           - uses: etcd.defragment
-            with: { outage: true }
+            with: { outage: '${{ steps.up.alarms.size() > 0 }}' } # Unknown to a plan, which would wait for the member.
       - uses: etcd.alarm.disarm
     rescue:
       - set:
