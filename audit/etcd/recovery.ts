@@ -189,7 +189,7 @@ export class RecoveryCollector {
     const { member, leaderLostAt = '' } = this.#first.survey.hosts.find((one) => one.host === host) ?? {}
     const ledUntilMs = numberIn(ledUntil(Date.parse(leaderLostAt)))
     const place = `${member ?? 'a member'} on ${host}`
-    const loss = survivorLoss(this.#latest, host)
+    const loss = survivorLoss(this.#latest, host, numberIn(revision))
     const source = {
       kind: 'survivor',
       place,

@@ -34,6 +34,7 @@ const surveyShape = z.object({
   whyRevisionUnknown: z.string().optional(),
   whyIndexUnknown: z.string().optional(),
   backups: backupsShape,
+  conflicts: z.array(z.unknown()).optional(),
 })
 
 export type LostSurvey = z.output<typeof surveyShape>
@@ -90,12 +91,13 @@ export function snapshotLoss(
  * Counts the Raft entries missing from a host's data: entries that only other members have. Also notes whether etcd
  * dropped uncommitted entries from the end of the host's own log.
  */
-export function survivorLoss(survey: LostSurvey, host: string): Loss {
+export function survivorLoss(survey: LostSurvey, host: string, revision = Infinity): Loss {
   const { index = 0, commit = 0 } = survey.hosts.find((one) => one.host === host) ?? {}
   if (index === 0) return { lost: 0, whyMore: 'The last index of its Raft log was not recorded.' }
   const dropped = commit > 0 && commit < index ? droppedText(index - commit) : ''
+  const revisions = survey.conflicts?.length === 0 ? survey.knownRevision - revision : 0 // One entry each.
   return {
-    lost: Math.max(0, survey.knownIndex - index),
+    lost: Math.max(0, survey.knownIndex - index, revisions),
     whyMore: [survey.whyIndexUnknown ?? whyUnproven(survey), dropped].filter(Boolean).join(' '),
   }
 }

@@ -34,10 +34,9 @@ export async function readBackups(inventory: Inventory, names: readonly string[]
       const restorable = await findRanges(context, cluster, found)
       // The ranges come from file names, so they do not end at a damaged segment.
       const endMs = latest?.problems.length ? Date.parse(latest.wholeUntil || latest.takenAt) : Infinity
-      const ranges = restorable.ranges.map((range) =>
-        verify && range.timeline === latest?.timeline
-          ? { ...range, untilMs: Math.max(range.fromMs, Math.min(range.untilMs, endMs)) }
-          : range,
+      const cut = restorable.ranges.find((one) => one.timeline === latest?.timeline && one.untilMs >= endMs)
+      const ranges = restorable.ranges.map((one) =>
+        verify && one === cut ? { ...one, untilMs: Math.max(one.fromMs, endMs) } : one,
       )
       const keys = new Map(
         kept.found.backups.map(({ manifest: { recipients } }) => [recipients.join(), recipients]),

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { parseSegmentName } from '../../activities/etcd/changes/piece.ts'
+import { planRun } from '../../client/plan-run.ts'
 import { readBackups } from '../../cli/etcd/read-backups.ts'
 import { loadInventory } from '../../worker/inventory/inventory.ts'
 import { approve, waitingOf } from '../hosts/decisions.ts'
@@ -15,6 +16,7 @@ import { type Started, startRun, startWorld, type World } from '../support/world
 
 let world: World
 let revisions: Record<string, number>
+let damaged: string[]
 
 async function onSecondMember<T>(use: (client: ReturnType<typeof otherClient>) => Promise<T>) {
   const client = otherClient(world.endpoints[1] ?? '')
@@ -30,6 +32,7 @@ async function write(key: string) {
 beforeEach(async () => {
   world = await startWorld({ spares: 1 })
   revisions = {}
+  damaged = []
   const vault = join(world.directory, 'vault')
   setBackup(world.lab.inventory, { host: 'h4', directory: vault, continuous: true })
   await untilStored(world, 'h4')
@@ -51,6 +54,7 @@ beforeEach(async () => {
   const segments = readdirSync(directory).map(parseSegmentName)
   for (const segment of segments.filter((one) => one && one.first <= revision && revision <= one.last)) {
     const file = join(directory, segment?.name ?? '')
+    damaged.push(file)
     writeFileSync(file, readFileSync(file).fill(0, 20, 40))
   }
 })
@@ -61,18 +65,26 @@ const recover = (inputs: object = {}) =>
 const keys = () => onSecondMember((client) => client.getAll().prefix('key/').keys())
 const codesOf = async (run: Started) => (await waitingOf(run)).approval?.consequences?.map(({ code }) => code)
 
-test('the first question proposes the survivor, and the result counts the write that it lacks', async () => {
-  const recovering = await recover()
-  expect(await codesOf(recovering)).toContain('survivor')
-  expect(await codesOf(recovering)).not.toContain('backup-may-be-newer')
-  await approve(recovering)
-  expect((await recovering.result()).outputs).toMatchObject({
-    way: 'survivor',
-    because: expect.stringContaining(`the latest valid backup is at ${revisions['intact']},`),
-    lost: expect.stringContaining(`At least revisions ${revisions['late']} to ${revisions['late']}.`),
-  })
-  expect(await keys()).toEqual(['key/damaged', 'key/intact', 'key/survived'])
-})
+test.each(['damaged', 'missing'])(
+  'with a %s segment, the survivor is proposed and its loss is counted',
+  async (fault) => {
+    if (fault === 'missing') for (const file of damaged) rmSync(file)
+    const recovering = await recover()
+    const { approval } = await waitingOf(recovering)
+    expect(approval?.consequences?.find(({ code }) => code === 'lost-writes')?.brief).toBe(
+      `at least revisions ${revisions['late']} to ${revisions['late']}.`,
+    )
+    expect(await codesOf(recovering)).toContain('survivor')
+    expect(await codesOf(recovering)).not.toContain('backup-may-be-newer')
+    await approve(recovering)
+    expect((await recovering.result()).outputs).toMatchObject({
+      way: 'survivor',
+      because: expect.stringContaining(`the latest valid backup is at ${revisions['intact']},`),
+      lost: expect.stringContaining(`At least revisions ${revisions['late']} to ${revisions['late']}.`),
+    })
+    expect(await keys()).toEqual(['key/damaged', 'key/intact', 'key/survived'])
+  },
+)
 
 test('if the backup is restored anyway, the first question and the result name the revision that it reaches', async () => {
   const recovering = await recover({ way: 'snapshot' })
@@ -113,6 +125,8 @@ test('over an empty majority, the survivor is chosen before the cluster stops', 
       () => false,
     ),
   )
+  const asked = { runbook: 'etcd-restore-over', inputs: { cluster: 'demo' }, cluster: 'demo', by: 'ada' }
+  expect(JSON.stringify(await planRun(world.connection, asked))).not.toContain('it is waiting for a response')
   const restoring = await startRun(world.connection, 'etcd-restore-over', {
     cluster: 'demo',
     stable: '500ms',

@@ -35,6 +35,7 @@ export const restorePoint = z.strictObject({
   ),
   changesPath: text.describe('Directory of those changes; "" if none are needed'),
   revision: z.int().describe('Revision of the restore point'),
+  storedRevision: z.int().default(0).describe('The last revision in any segment, even an unusable one'),
   wholeUntil: text.describe(
     'Every write acknowledged before this time (UTC) is included; "" if there is only a snapshot',
   ),
@@ -123,7 +124,8 @@ export async function findPoint(
   const problems = [...reaches.flatMap(({ problem }) => problem ?? []), ...holes, ...unknown]
   const isFaulty =
     reaches.some(({ problem }) => problem !== undefined) || (best === undefined && unknown.length > 0)
-  const point = pointOf(snapshot, best, problems)
+  const stored = Math.max(0, ...listed.map(({ reading }) => reading.pieces.at(-1)?.last ?? 0))
+  const point = { ...pointOf(snapshot, best, problems), storedRevision: Math.min(stored, target.revision) }
   const ownership = lineage.ownershipOf({ ...snapshot.manifest, revision: point.revision })
   return {
     point: { ...point, timeline: lineage.timelineOf(snapshot.manifest), ownership },
@@ -245,7 +247,7 @@ function pointOf(
   { host, path, manifest }: Backup,
   reach: Reach | undefined,
   problems: string[],
-): Omit<RestorePoint, keyof typeof lineageFields> {
+): Omit<RestorePoint, keyof typeof lineageFields | 'storedRevision'> {
   const { clusterId, takenAt, revision: snapshotRevision } = manifest
   const changes = reach !== undefined && reach.revision > revisionOf(manifest) ? reach : undefined
   const wholeUntil = reach?.wholeMs ? new Date(reach.wholeMs).toISOString() : ''

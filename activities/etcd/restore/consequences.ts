@@ -2,7 +2,7 @@ import { otherWay, type RecoveryChoice } from './choice.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { ledUntil } from '../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
-import { isCutShort, type RecoveryFigures, type RecoveryQuestion } from './figures.ts'
+import { isBehind, isCutShort, type RecoveryFigures, type RecoveryQuestion } from './figures.ts'
 import { consequencesForLeases } from './lease-consequences.ts'
 import { endpointConsequences } from '../dependents/endpoints.ts'
 
@@ -219,9 +219,10 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning,
 }
 
 function lossOf(asked: RecoveryQuestion, { lostRevisions, point, takenAt }: RecoveryFigures): string {
-  const { way, host, survey } = asked.choice
+  const { way, host, survey, revision } = asked.choice
   if (way === 'survivor') {
     if (lostRevisions === 0 && !survey.lossByHost[host]?.dropped) return 'none'
+    if (isBehind(asked.choice)) return `at least revisions ${revision + 1} to ${survey.knownRevision}`
     const ledMs = ledUntil(Date.parse(survey.hosts.find((one) => one.host === host)?.leaderLostAt ?? ''))
     return ledMs > 0
       ? `possibly writes after ${utcOf(new Date(ledMs).toISOString())}`

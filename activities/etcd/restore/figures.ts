@@ -49,6 +49,10 @@ export const isCutShort = ({ point, survey, way, named, planned }: RecoveryChoic
   reached.revision <
   Math.max(point.revision, way !== 'snapshot' || named || planned ? 0 : survey.claimedRevision)
 
+/** True if a survivor is known to lack revisions. Only its tested copy has replayed the log and has an exact revision. */
+export const isBehind = ({ path, revision, survey }: RecoveryChoice) =>
+  path !== '' && survey.conflicts.length === 0 && revision < survey.knownRevision
+
 export function figuresOf({
   choice,
   plan,
@@ -126,11 +130,9 @@ function lostWrites(choice: RecoveryChoice, revision: number, keys: number, back
     }
   if (choice.way === 'survivor') {
     const { text: writes = '', entries = -1, dropped = 0 } = survey.lossByHost[choice.host] ?? {}
-    // Only the tested copy has replayed its log, so only its revision is exact.
-    const isOwn = choice.path && survey.conflicts.length === 0 && survey.newestBackup.ownership === 'own'
-    const saved = isOwn ? Math.max(survey.claimedRevision, survey.snapshot.revision) : 0
-    const later = `${revision < saved ? `At least revisions ${revision + 1} to ${saved}. ` : ''}Later writes:`
-    return { lost: entries === 0 && dropped === 0 ? '' : `${later} ${writes}`, lostRevisions: entries }
+    const known = isBehind(choice) ? `At least revisions ${revision + 1} to ${knownRevision}. ` : ''
+    const lost = entries === 0 && dropped === 0 ? '' : `${known}Later writes: ${writes}`
+    return { lost, lostRevisions: entries }
   }
   if (choice.planned && since.revision < 0)
     return {

@@ -45,7 +45,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const isWanted = (view: HostView) =>
     view.clusterId === clusterId && (wanted?.hosts.includes(view.host) ?? true)
   const own = hosts.filter((host) => isWanted(host) && clusterId !== '')
-  const claimed = { ...point, revision: Math.max(point.revision, claimedRevision) }
+  const claimed = { ...point, revision: Math.max(point.revision, point.storedRevision) }
   const saved = [...backups, claimed].filter((each) => each.clusterId === clusterId)
   const known: Known = {
     clusterId,
