@@ -83,7 +83,7 @@ steps:
             call: etcd.prepare-restore
             with: { approved: '${{ !inputs.prepare }}' }
             onFailure: rollback
-          - if: steps.choice.way == "snapshot" || steps.prepared.choice.revision < vars.survey.knownRevision
+          - if: steps.choice.way == "snapshot" || steps.prepared.restore.lostRevisions < 0 && steps.prepared.choice.revision < vars.survey.knownRevision
             set: # The preparation may have found a backup or some changes unusable, or the survivor behind them.
               lost:
                 '${{ steps.choice.way == "snapshot" && steps.prepared.restore.point.revision >= steps.prepared.choice.point.revision ?
