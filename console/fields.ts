@@ -1,7 +1,7 @@
 import { type Content, html, type Markup } from '../audit/report/markup.ts'
 import type { Query } from '../audit/site/request.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
-import { type InputSpec, isRequired } from '../dsl/program/input-spec.ts'
+import type { InputSpec } from '../dsl/program/input-spec.ts'
 import type { Json } from '../dsl/program/program.ts'
 import { valueText } from '../dsl/program/value-text.ts'
 import { own } from '../dsl/util/json.ts'
@@ -13,6 +13,9 @@ import { accessOf } from '../dsl/inventory/sections.ts'
 /** Renders form fields for runbook inputs, and reads the inputs from a submitted form. */
 
 export const fieldName = (input: string): string => `input.${input}`
+
+export const isRequired = ({ required, default: preset }: InputSpec): boolean =>
+  required && preset === undefined
 
 const presetOf = ({ default: preset, type }: InputSpec): string =>
   preset === undefined || preset === null

@@ -1,5 +1,5 @@
 import type { Program } from '../../dsl/program/program.ts'
-import { type InputSpec, isRequired } from '../../dsl/program/input-spec.ts'
+import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { selectable } from '../../dsl/program/select-hosts.ts'
 import { own } from '../../dsl/util/json.ts'
 import type { Inputs } from '../message/grammar.ts'
@@ -9,6 +9,9 @@ import type { Field } from './platform.ts'
 import { type Line, linesOf, text, title } from '../../views/run/lines.ts'
 
 type Inventory = Awaited<ReturnType<GatewayFiles['inventory']>>
+
+export const isRequired = ({ required, default: preset }: InputSpec): boolean =>
+  required && preset === undefined
 
 /** Returns the missing required inputs, in the order that the runbook declares them. */
 export const missingInputs = ({ inputs }: Program, given: Inputs): readonly string[] =>

@@ -9,7 +9,7 @@ import { type Caller, checkAllowed, readPermissions, reply, type Exchange } from
 import { findAllowedRun } from './decide.ts'
 import { brokenText } from './gateway-parts.ts'
 import { usages } from '../message/grammar.ts'
-import { isRequired } from '../../dsl/program/input-spec.ts'
+import { isRequired } from './inputs.ts'
 import type { Message } from '../message/message.ts'
 import { startAndFollow } from './offer.ts'
 import { pagesOf } from '../message/message.ts'

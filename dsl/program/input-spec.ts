@@ -53,6 +53,3 @@ export function expectedValue(spec: InputSpec): string {
   if (spec.of !== undefined) return `the output of ${spec.of}`
   return spec.type === 'enum' ? `one of ${listed(spec.values ?? [])}` : expectedValues[spec.type]
 }
-
-export const isRequired = ({ required, default: preset }: InputSpec): boolean =>
-  required && preset === undefined

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
@@ -141,4 +142,13 @@ test('the verified restorable times end at the damage', async () => {
   const [found] = await readBackups(await loadInventory(world.lab.inventory), ['demo'], true)
   expect(found?.latest?.revision).toBe(revisions['intact'])
   expect(found?.timelines.at(-1)?.ranges.at(-1)?.until).toBe(found?.latest?.wholeUntil)
+})
+
+test('a segment that cannot be read in time does not hold up the question, which says so', async () => {
+  for (const file of damaged) {
+    rmSync(file)
+    execFileSync('mkfifo', [file])
+  }
+  const recovering = await recover()
+  expect((await waitingOf(recovering)).approval?.message).toContain('was not verified within 3 s')
 })
