@@ -1,4 +1,4 @@
-import { elapsed } from '../dsl/util/duration.ts'
+import { elapsed, grouped } from '../dsl/util/duration.ts'
 import { isRecord, recordOf } from '../dsl/util/json.ts'
 
 /** The availability of a cluster during a run. Durations are in milliseconds; timestamps are Unix milliseconds. */
@@ -69,7 +69,7 @@ function line(kind: string, answered: RequestStats, { sinceMs }: Availability): 
   return [
     `${kind}: longest gap ${gap(answered)}`,
     `unavailable ${unavailableMs === 0 ? 'never' : `for ${elapsed(unavailableMs)}`}`,
-    `${number(acknowledged)} acknowledged`,
+    `${grouped(acknowledged)} acknowledged`,
     failures(answered),
     ...(lead > unavailableFromMs ? [`first success after ${elapsed(lead)}`] : []),
   ].join(', ')
@@ -90,14 +90,13 @@ function failures(answered: RequestStats): string {
   const reasons = Object.entries(answered.failed).toSorted(([, a], [, b]) => b - a)
   const all = reasons.reduce((sum, [, count]) => sum + count, 0)
   if (all === 0) return 'none failed'
-  return `${number(all)} failed (${reasons.map(([reason, count]) => `${number(count)} ${words(reason)}`).join(', ')})`
+  return `${grouped(all)} failed (${reasons.map(([reason, count]) => `${grouped(count)} ${words(reason)}`).join(', ')})`
 }
 
 /** Converts `noAnswerInTime` to `no answer in time`. */
 const words = (code: string): string => code.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
 
 const milliseconds = (ms: number): string => (ms < 1000 ? `${Math.round(ms)} ms` : elapsed(ms))
-const number = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
 
 /**
  * Counts the time before the first acknowledged request as downtime, which earlier releases did not do. In a recovery,

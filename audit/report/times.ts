@@ -1,4 +1,4 @@
-import { elapsed } from '../../dsl/util/duration.ts'
+import { elapsed, grouped } from '../../dsl/util/duration.ts'
 
 /** Formats times, durations and numbers for reports. All times are UTC. */
 
@@ -21,9 +21,6 @@ export function lasted(ms: number): string {
   const hours = Math.floor(Math.round(ms / 1000) / 3600)
   return hours < 24 ? elapsed(ms) : `${Math.floor(hours / 24)} d ${hours % 24} h`
 }
-
-/** `1,234` */
-const grouped = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
 
 /** `1 event`, `1,234 events` */
 export const counted = (count: number, one: string, many = `${one}s`): string =>

@@ -105,3 +105,6 @@ export const percent = (part: number, whole: number): string =>
   whole === 0 ? '0 %' : `${Math.round((100 * part) / whole)} %`
 
 export const iso = (ms: number): string => new Date(ms).toISOString()
+
+/** Formats a number as `1,234`, regardless of locale. */
+export const grouped = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
