@@ -85,7 +85,7 @@ const promtool = (argv: readonly string[], input = '') => {
       release?.()
     })
 
-    /** Waits until exactly these alerts fire. */
+    /** Waits until exactly these alerts fire. One worker is enough for that; the other may be two seconds behind. */
     async function untilFiring(...names: readonly string[]): Promise<void> {
       let firing: readonly string[] = []
       const matches = async (): Promise<boolean> => {
@@ -130,6 +130,10 @@ const promtool = (argv: readonly string[], input = '') => {
       await (await world.start('etcd-backup-drill', { cluster, host: 'h4' })).result()
       await (await world.start('etcd-inspect', { cluster })).result()
       await untilFiring()
+      await until(
+        'the first worker to read the inspection',
+        async () => (await valueOf(world, 'quorate_cluster_certificate_days_left{')) > 0,
+      )
       const { text } = await pageOf(world, '/metrics')
       for (const name of ['steps_total', 'ssh_commands_total', 'runs_ended_total'])
         expect(text + (await pageOf(second, '/metrics')).text).toContain(`\nquorate_${name}{`)
@@ -169,12 +173,13 @@ const promtool = (argv: readonly string[], input = '') => {
         'the record to be read',
         async () => (await valueOf(second, 'quorate_worker_knows{what="clusters"}')) === 1,
       )
-      for (const name of ['backup_age_seconds', 'drill_age_seconds', 'certificate_days_left']) {
-        const [one = 0, two = 0] = await Promise.all(
-          [world, second].map((each) => valueOf(each, `quorate_cluster_${name}{`)),
-        )
-        expect(Math.abs(one - two)).toBeLessThan(1)
-      }
+      for (const name of ['backup_age_seconds', 'drill_age_seconds', 'certificate_days_left'])
+        await eventually(async () => {
+          const [one = 0, two = 0] = await Promise.all(
+            [world, second].map((each) => valueOf(each, `quorate_cluster_${name}{`)),
+          )
+          expect(Math.abs(one - two)).toBeLessThan(1)
+        })
       const ends = await shell(
         world.lab,
         'h1',
@@ -214,7 +219,9 @@ const promtool = (argv: readonly string[], input = '') => {
     test('a run that waits, a run that fails and a host without SSH fire', async () => {
       const run = await world.start('ask-and-wait', { cluster: world.lab.cluster })
       await untilFiring('RunWaits')
-      expect(await valueOf(world, 'quorate_run_wait_seconds{runbook="ask-and-wait"')).toBeGreaterThan(0)
+      await eventually(async () =>
+        expect(await valueOf(world, 'quorate_run_wait_seconds{runbook="ask-and-wait"')).toBeGreaterThan(0),
+      )
       await run.handle.terminate()
       await untilFiring('RunFailed')
 
