@@ -6,6 +6,7 @@ import { noneReceived, receivedSnapshot } from '../backup/received.ts'
 import { canKeepOn } from '../backup/take-from-best.ts'
 import { ownDirectory } from '../backup/store.ts'
 import { defineAction } from '../../engine/action/action.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import type { EndpointStatus } from '../client/answers.ts'
@@ -107,7 +108,7 @@ export const copy = defineAction({
       // Two concurrent transfers would use twice the bandwidth limit.
       if (bytesPerSecond > 0) await copying
       const receiving = receiveDatabase(member, route, context.signal).finally(() => (showsDatabase = false))
-      const [place, others] = await Promise.all([receiving, copying])
+      const [others, place] = await waitForAll([copying, receiving])
       if (!place) return { ...(await copyPart(route, [])), snapshot: noneReceived }
       await place()
       if (kept === '' || !now) return { ...others, snapshot: noneReceived }

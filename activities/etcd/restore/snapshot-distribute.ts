@@ -24,6 +24,7 @@ import { ActionError } from '../../common/failure.ts'
 import { hasRoom, measureSize } from '../../host/inspect/room.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findSnapshot, type NamedSnapshot, unknownAbout, manifestViews } from './named-snapshot.ts'
@@ -251,7 +252,7 @@ export async function spread(
       },
       () => isIdentical(target),
     )
-  await Promise.all([ofSource, ...others.map(copyTo)])
+  await waitForAll([ofSource, ...others.map(copyTo)])
   const sha256 = (await ofSource) ?? expected ?? ''
   if (backup && backup.manifest.sha256 !== sha256)
     throw new ActionError(
@@ -300,7 +301,7 @@ export const snapshotDiscard = defineAction({
         await revokeKeyFor(host, directory(host, context))
       return `${name}:${receivedDirectory(host, context)}`
     })
-    return { removed: await Promise.all(removed) }
+    return { removed: await waitForAll(removed) }
   },
 })
 

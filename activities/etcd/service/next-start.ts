@@ -75,8 +75,7 @@ export function isStartSound(findings: readonly StartFinding[]): Answer {
 
 async function readNextStart({ remote: host, layout }: EtcdHost, planned: Planned) {
   const reads = [readConfig(host, layout), readStartSources(host, layout), readMounts(host, layout)] as const
-  await waitForAll<unknown>(reads)
-  const [written, found, mounts] = await Promise.all(reads)
+  const [written, found, mounts] = await waitForAll(reads)
   const isNew = planned.config !== undefined
   const toBeWritten = (path: string) => isNew && path === layout.config.path
   const sources = { ...found, missing: found.missing.filter((path) => !toBeWritten(path)) }

@@ -188,7 +188,7 @@ async function beginCopy(
   const { transport, keeps = [] } = request
   const transfer = newTransfer(request)
   const mayRelay = transport === undefined
-  const [sentBytes, hash, viaBecause] = await Promise.all([
+  const [sentBytes, hash, viaBecause] = await waitForAll([
     adoptSending(transfer),
     hashOfBoth(transfer),
     mayRelay ? whyNotDirectly(transfer) : undefined,
@@ -213,7 +213,7 @@ async function planPass(
   const common = filesOf(listed).filter(({ path }) => target.entries.get(path)?.kind === 'file')
   const commonThere = common.flatMap(({ path }) => target.entries.get(path) ?? [])
   // `hashAll` also hashes files that only the source has, to detect all-zero blocks.
-  const [ofSource, ofTarget] = await Promise.all([
+  const [ofSource, ofTarget] = await waitForAll([
     hashesOf(transfer, 'from', hash, hashAll ? filesOf(listed) : common),
     hashesOf(transfer, 'to', hash, commonThere),
   ])
@@ -275,7 +275,7 @@ async function prepareFinalCopy(
   const { to, toPath, signal } = transfer
   const there = await manifest(to, toPath, signal)
   const target = withoutContent(there, keeps, there)
-  await Promise.all([
+  await waitForAll([
     hashesOf(transfer, 'to', hash, filesOf(target)),
     hashesOf(transfer, 'from', hash, sealed, sealedHashes(transfer)),
     to.exec({ argv: flushArgv(toPath), privileged: true, timeoutMs: 600_000 }),
