@@ -75,11 +75,11 @@ test.each([
   [[], ['problem']],
   [['1@a quorate/0.3.0'], ['problem']],
   [
-    ['1@a quorate/0.4.0', '2@b quorate/0.5.0', '3@c'],
+    ['1@a quorate/0.5.0', '2@b quorate/0.6.0', '3@c'],
     ['ok', 'warning', 'problem'],
   ],
 ])('the workers %j', (identities, states) => {
-  expect(judgeWorkers(identities, 'quorate', '0.4.0').map(({ state }) => state)).toEqual(states)
+  expect(judgeWorkers(identities, 'quorate', '0.5.0').map(({ state }) => state)).toEqual(states)
 })
 
 test('a misspelt setting is named, and no variable of a command or of the user', () => {

@@ -21,6 +21,7 @@ const root = resolve(__dirname, '..')
 const generated = /^reference\/(runbooks\/|(actions|audit-events|commands|errors|functions)\.md)/
 const pages = [
   'README.md',
+  'CHANGELOG.md',
   'CONTRIBUTING.md',
   'SECURITY.md',
   ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })

@@ -185,6 +185,7 @@ test('a backup is found and verified', async () => {
 describe.each([
   ['bb3342c8', '3e19101862818cb1', '830713e85de5034e4a2395cc168958a24b87c3008984b36bb837f9c66a8d76b2'],
   ['73336c69', '9c4e22242f4140fc', '691a51b2311a4d9f10043e63ebec94096d2ff210f6812705688700b204fc4295'],
+  ['c3240740', '3eb40dd1d12aa485', 'd85c5acaf2077d1ef977b8dceff72966a94988207135f6a751051b40a3fad8a1'],
 ])('what %s stored', (commit, clusterId, snapshotDigest) => {
   beforeEach(() => void execFileSync('tar', ['-xzf', file(`${commit}/stored.tar.gz`), '-C', directory]))
 

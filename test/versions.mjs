@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 
 /** The commits that count as releases, oldest first. `test/released/` contains the files that each one wrote. */
-export const releases = ['004bc7e', '635f835', 'bb3342c8', '73336c69']
+export const releases = ['004bc7e', '635f835', 'bb3342c8', '73336c69', 'c3240740']
 
 /** Returns the directory with a built checkout of the last release. */
 export const lastReleaseIn = (cache) => join(cache, `release-${releases.at(-1)}`)

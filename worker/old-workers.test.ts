@@ -25,7 +25,7 @@ test.each(['', ' quorate/0.2.0', ' (policy) quorate/0.3.0'])(
   },
 )
 
-test.each(['0.4.0', '0.30.0', '1.0.0'])('accepts a running worker of %s', async (version) => {
+test.each(['0.5.0', '0.30.0', '1.0.0'])('accepts a running worker of %s', async (version) => {
   expect(await check([`${running} quorate/${version}`])).toEqual([])
 })
 

@@ -132,7 +132,7 @@ function workerOf(taskQueue: string): Promise<Worker> {
     Worker.create({
       connection: env.nativeConnection,
       taskQueue,
-      identity: 'test quorate/0.4.0',
+      identity: 'test quorate/0.5.0',
       workflowBundle: bundle,
       activities: createActivities({
         catalogue: new Map(actions.map((action) => [action.name, action])),

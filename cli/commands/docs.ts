@@ -76,13 +76,14 @@ export function manualPages(): ReadonlyMap<string, string> {
   return new Map(named.map(([name, path]) => [name, join(directory, path)]))
 }
 
-/** Alternative page names: `index`, a page outside the manual, and the names that pages had in earlier versions. */
+/** Alternative page names: `index`, the pages outside the manual, and the names that pages had in earlier versions. */
 const aliases = {
   index: 'README.md',
   operate: 'README.md',
   guide: 'tutorials/lab.md',
   record: 'how-to/audit.md',
   SECURITY: '../SECURITY.md',
+  changelog: '../CHANGELOG.md',
 }
 
 const linkTo = (file: string, out: string): string => relative(resolve(out, 'runbooks'), resolve(file))

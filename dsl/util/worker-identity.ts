@@ -11,12 +11,12 @@ export const hasPolicy = (identity: string): boolean => identity.includes(' (pol
 export const versionOfWorker = (identity: string): string | undefined =>
   / quorate\/(\S+)$/.exec(identity)?.[1]
 
-/** True for a worker before 0.4.0. The earliest ones report no version. */
+/** True for a worker before 0.5.0. The earliest ones report no version. */
 export const hasOldRules = (identity: string): boolean =>
-  /^0\.[0-3]\./.test(versionOfWorker(identity) ?? '0.0.0')
+  /^0\.[0-4]\./.test(versionOfWorker(identity) ?? '0.0.0')
 
 export const mixedWorkersText = (old: readonly string[], queue: string): string =>
-  `Task queue "${queue}" cannot be shared with workers older than 0.4.0, which can prune the only backups of lost writes and give locks back to former holders. Stop and upgrade ${old.join(', ')}.`
+  `Task queue "${queue}" cannot be shared with workers older than 0.5.0, which can act for unknown callers and leave a temporary etcd open. Stop and upgrade ${old.join(', ')}.`
 
 /** A long poll lasts a minute, so any older poll must be from a worker that is gone. */
 export const pollerFreshSeconds = 75

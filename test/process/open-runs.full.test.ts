@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
 import {
@@ -10,11 +10,7 @@ import {
   startReleasedWorld,
 } from '../support/open-runs.ts'
 import { reportOn } from '../support/witness.ts'
-import { type ServerProcess, workerProcess, type World, startRun } from '../support/world.ts'
-import { dirname, join } from 'node:path'
-import { campaignTest } from '../support/breadth.ts'
-import { approve, waitingOf } from '../hosts/decisions.ts'
-import { eventually, until } from '../support/until.ts'
+import { type ServerProcess, workerProcess, type World } from '../support/world.ts'
 import { requireWorker } from '../../client/connection.ts'
 import { Unreachable } from '../../client/errors.ts'
 
@@ -77,7 +73,7 @@ withRelease('work that a worker of the last release began is finished by a worke
 
   test('a worker of today did not start beside it, and a client gave it no runs', () => {
     expect(clientOfOld).toBeInstanceOf(Unreachable)
-    expect(besideOld).toMatch(/ended at once.*cannot be shared.*quorate\/0\.3\.0/s)
+    expect(besideOld).toMatch(/ended at once.*cannot be shared.*quorate\/0\.4\.0/s)
   })
 
   test('the audit log that both have written is intact, and reports the recovery', async () => {
@@ -85,34 +81,4 @@ withRelease('work that a worker of the last release began is finished by a worke
     expect([answer.outcome, recovery?.source?.kind]).toEqual(['done', 'snapshot'])
     expect(await quorateProcess(['audit', 'verify'], world.environment)).toMatchObject({ code: 0 })
   })
-
-  campaignTest(
-    'if the old worker returns, commands start nothing, and it refuses to prune for a new run',
-    async () => {
-      const runbook = join(world.directory, 'runbooks', 'late-backup.yaml')
-      mkdirSync(dirname(runbook))
-      const steps = '[approve: { message: go }, call: etcd-backup]'
-      writeFileSync(
-        runbook,
-        `runbook: 1\nname: late-backup\ntitle: T\ninputs: { cluster: { type: cluster } }\nsteps: ${steps}\n`,
-      )
-      await today.stop()
-      await today.start({ QUORATE_RUNBOOKS: dirname(runbook) })
-      const run = await startRun(world.connection, 'late-backup', { cluster: 'demo' })
-      await waitingOf(run)
-      await world.worker.start()
-      await eventually(() => expect(requireWorker(world.connection)).rejects.toThrow(Unreachable))
-      expect(await quorateProcess(['run', 'etcd-backup', '-c', 'edge'], world.environment)).toMatchObject({
-        code: 4,
-        err: expect.stringContaining('quorate/0.3.0'),
-      })
-      await today.stop()
-      await approve(run)
-      await until('the step to fail', async () => (await waitingOf(run)).ask === 2)
-      expect((await waitingOf(run)).failure).toMatchObject({
-        kind: 'refused',
-        step: expect.stringMatching(/retention$/),
-      })
-    },
-  )
 })

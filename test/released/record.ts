@@ -27,7 +27,7 @@ import { releases } from '../versions.mjs'
 const commit = releases.at(-1) ?? ''
 const samples = join(__dirname, commit)
 
-test('record its surface, library, histories, audit log, backups and jobs', async () => {
+test('record its surface, histories, audit log, backups and jobs', async () => {
   const world = await startReleasedWorld()
   const env = { ...process.env, ...world.environment, QUORATE_BY: 'ada' }
   const node = (...words: readonly string[]) =>
@@ -36,8 +36,6 @@ test('record its surface, library, histories, audit log, backups and jobs', asyn
   try {
     mkdirSync(samples, { recursive: true })
     writeFileSync(join(samples, 'surface.txt.gz'), gzipSync(node('test/surface/read.mjs', lastRelease)))
-    for (const name of ['runbooks', 'examples'])
-      cpSync(join(lastRelease, name), join(samples, name), { recursive: true })
 
     const parked = await Promise.all([parkRecovery(world), parkIncident(world), parkContinuousBackup(world)])
     await recordHistories(world, 'open')

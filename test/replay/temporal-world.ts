@@ -172,7 +172,7 @@ export async function startTemporalWorld(
     Worker.create({
       connection: env.nativeConnection,
       taskQueue,
-      identity: 'test quorate/0.4.0',
+      identity: 'test quorate/0.5.0',
       workflowBundle: bundle,
       ...workflowTime,
       activities: {

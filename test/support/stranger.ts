@@ -20,7 +20,7 @@ export async function scheduleAsWorker(
   const service = client.workflowService
   const batch = randomUUID()
   // Clients would start no runs while a poller without a version is listed.
-  const identity = 'stranger quorate/0.4.0'
+  const identity = 'stranger quorate/0.5.0'
   const poll = () =>
     client.withDeadline(Date.now() + 70_000, () =>
       service.pollWorkflowTaskQueue({ namespace, taskQueue: { name: queue }, identity }),

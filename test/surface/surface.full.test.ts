@@ -18,7 +18,7 @@ import { releases } from '../versions.mjs'
  */
 
 /**
- * Released facts that are no longer true, each with why that breaks nothing or what `docs/how-to/upgrading.md` says.
+ * Released facts that are no longer true, each with why that breaks nothing or what `CHANGELOG.md` says.
  */
 const retired: readonly (readonly [fact: RegExp, why: string])[] = [
   [/^problem NO_CLUSTER$/, 'A runbook without a cluster is valid.'],

@@ -2,7 +2,7 @@
 # Install this chart on a cluster that is not in the inventory, and set this to true to confirm.
 guardsOtherClusters: false
 
-# The image that you built from the Containerfile, such as registry.example.org/quorate:0.4.0.
+# The image that you built from the Containerfile, such as registry.example.org/quorate:0.5.0.
 image: ''
 # For example, [{ name: registry }].
 imagePullSecrets: []
