@@ -54,6 +54,14 @@ const etcd = z.strictObject({
     .optional(),
   clientPort: port.describe('The client port. Default: 2379.').optional(),
   peerPort: port.describe('The peer port. Default: 2380.').optional(),
+  metricsUrl: z
+    .string()
+    .max(300)
+    .regex(/^https?:\/\/[^\s/@?#]+:\d{1,5}\/?$/)
+    .describe(
+      "Where a member serves metrics if its client port serves only gRPC, such as http://0.0.0.0:2381. The address 0.0.0.0 stands for each member's own. Default: from its settings, which needs SSH, or the port that k3s, RKE2 or Talos uses.",
+    )
+    .optional(),
   dataDir: absolute.describe('The data directory. Default: /var/lib/etcd.').optional(),
   walDir: absolute
     .describe('The write-ahead log directory, if etcd uses a dedicated one (wal-dir).')

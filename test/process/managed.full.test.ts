@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, renameSync, statSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Etcd3 } from 'etcd3'
 import { planRun } from '../../client/plan-run.ts'
@@ -10,7 +10,7 @@ import { campaignTest, sampled } from '../support/breadth.ts'
 import { untilStored } from '../support/changes.ts'
 import { quorate } from '../support/command.ts'
 import { ageSettings, otherClient } from '../support/keys.ts'
-import { editInventory, restoreByHand } from '../support/managed.ts'
+import { editInventory, restoreAsPrinted, restoreByHand } from '../support/managed.ts'
 import { eventually } from '../support/until.ts'
 import { putBallast, startRun, startWorld, type World } from '../support/world.ts'
 import type { Untyped } from '../support/untyped.ts'
@@ -18,8 +18,8 @@ import type { Untyped } from '../support/untyped.ts'
 /** The tests build on each other. */
 describe.each(
   sampled([
-    ['3.6', 'the same', undefined],
-    ['3.5', 'a new', 'another'],
+    ['3.6', 'a new', 'another'],
+    ['3.5', 'the same', undefined],
   ]),
 )('etcd %s without SSH, restored with %s cluster ID', (version, _id, token) => {
   let world: World
@@ -109,7 +109,8 @@ describe.each(
     expect(statSync(exported.path).mode & 0o077).toBe(0)
     expect(readdirSync(join(world.directory, 'work/restore'))).toEqual([])
 
-    await restoreByHand(world, exported.path, token)
+    await (token ? restoreAsPrinted(world, exported) : restoreByHand(world, exported.path))
+    if (token) expect(readdirSync(dirname(world.lab.host('h1').layout.dataDir))).toHaveLength(2)
     expect(await eventually(() => client.getAll().strings())).toEqual({
       ...witness,
       'quorate/export': expect.any(String),
@@ -146,7 +147,11 @@ describe.each(
     await run('etcd-backup')
     await killAll()
     expect((await codes())[0]).toBe('managed-not-serving')
-    await restoreByHand(world, exported.path, token)
+    await restoreByHand(
+      world,
+      exported.path,
+      token && /-cluster-token (\S+)/.exec(exported.instructions.join(' '))?.[1],
+    )
     await eventually(async () => expect(await codes()).toEqual(['writes-lost']))
     await run('etcd-backup')
     expect(await verdictOf('etcd-export-snapshot')).toMatchObject({ code: 'assertion' })

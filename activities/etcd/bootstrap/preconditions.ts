@@ -88,7 +88,7 @@ export function isUnused({ host, dirs, begun, answers }: BootstrapFacts): Answer
     : 'unidentified data'
   return unlessProblems([
     answers &&
-      `Member ${answers.memberId} of cluster ${answers.clusterId} is running on ${host}, so a cluster already exists. Remove it first.`,
+      `Member ${answers.memberId} of cluster ${answers.clusterId} is running on ${host}, so a cluster already exists. Use other hosts or ports, or back that cluster up and stop it.`,
     data.is === 'yes'
       ? `${host} has ${whose} in ${path}, which a new cluster would replace. Move it aside if you are sure that it is no longer needed.`
       : undefined,

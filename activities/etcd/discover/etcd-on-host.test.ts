@@ -354,6 +354,22 @@ const forms: Readonly<Record<string, Form>> = {
     },
     remarks: [/run and managed by k3s/],
   },
+  'k3s with another data-dir': {
+    parts: [
+      ...process({ name: 'k3s-server', words: ['/usr/local/bin/k3s server'] }),
+      part('rancher', '/data/server/db/etcd/config', 'data-dir: /data/server/db/etcd\n'),
+    ],
+    layout: { dataDir: '/data/server/db/etcd' },
+    remarks: [/run and managed by k3s/],
+  },
+  'RKE2 with another data-dir': {
+    parts: [
+      ...process({ words: ['etcd', '--config-file=/k3s/server/db/etcd/config'], facts: 'container=yes' }),
+      part('rancher', '/k3s/server/db/etcd/config', 'data-dir: /k3s/server/db/etcd\n'),
+    ],
+    layout: { dataDir: '/k3s/server/db/etcd' },
+    remarks: [/run and managed by RKE2/],
+  },
   'RKE2, whose static pod belongs to it': {
     parts: [
       ...process({

@@ -48,7 +48,7 @@ export function etcdsOn(look: HostScan): readonly EtcdOnHost[] {
 const isProxy = ([, first]: readonly string[]): boolean => first === 'gateway' || first === 'grpc-proxy'
 
 const isRancher = (words: readonly string[]): boolean =>
-  words.some((word) => word.includes('/var/lib/rancher/'))
+  words.some((word) => word.includes('/var/lib/rancher/') || word.endsWith('/server/db/etcd/config'))
 
 function unknownStart({ pid }: Process): EtcdStart {
   return { from: `process ${pid}`, service: {}, texts: [], mounts: [], owns: () => true }

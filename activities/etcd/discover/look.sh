@@ -29,6 +29,10 @@ for process in /proc/[0-9]*; do
   tr '\n\000' ' \n' <"$process/cmdline"
   part "variables $(basename "$process")"
   tr '\n\000' ' \n' <"$process/environ" | grep '^ETCD_'
+  # With another data-dir, only the open database tells where k3s or RKE2 keeps etcd.
+  # shellcheck disable=SC2012 # Only the targets of the links are read.
+  ls -l "$process/fd" | sed -n 's|.* -> \(/.*/server/db/etcd\)/member/snap/db$|\1/config|p' |
+    while IFS= read -r path; do file rancher "$path"; done
   units="$units $(sed -n 's|.*/\([^/]*\.service\)\(/.*\)\{0,1\}$|\1|p' "$process/cgroup" | head -n 1)"
 done 2>/dev/null
 

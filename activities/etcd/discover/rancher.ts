@@ -11,10 +11,11 @@ export function rancherEtcds({ rancher, processes }: HostScan): readonly EtcdOnH
   return [...rancher].flatMap(([path, text]) => {
     const settings = attemptSettings('yaml', text)
     if (settings === undefined) return []
-    const inside = path.includes('/k3s/') ? 'k3s' : 'RKE2'
-    const process = processes.find(({ name, words }) =>
-      inside === 'k3s' ? name === 'k3s-server' : name === 'etcd' && words.some((word) => word.endsWith(path)),
+    const pod = processes.find(
+      ({ name, words }) => name === 'etcd' && words.some((word) => word.endsWith(path)),
     )
+    const inside = pod || path.startsWith('/var/lib/rancher/rke2/') ? 'RKE2' : 'k3s'
+    const process = inside === 'k3s' ? processes.find(({ name }) => name === 'k3s-server') : pod
     const from = `the ${inside} configuration`
     const dataDir = settings.get('data-dir')?.value ?? ''
     return {

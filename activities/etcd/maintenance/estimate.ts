@@ -62,7 +62,8 @@ export const maintenanceEstimate = defineAction({
 async function measureMember(scope: ClusterScope, view: MemberView): Promise<PauseEvidence> {
   const { context, cluster } = scope
   const metrics = await readMetrics(scope, view.host)
-  const earlier = (part: string) => metrics[`etcd_disk_backend_defrag_duration_seconds_${part}`] ?? 0
+  const earlier = (part: string) =>
+    'value' in metrics ? (metrics.value[`etcd_disk_backend_defrag_duration_seconds_${part}`] ?? 0) : 0
   const endpoint = context.cluster(cluster.name).endpoint(view.host)
   const startedMs = performance.now()
   const hash = await ifAnswered(endpoint.hash(0, { dbSizeBytes: view.dbSizeBytes, signal: context.signal }))

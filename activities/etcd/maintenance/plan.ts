@@ -94,9 +94,14 @@ export const maintenancePlan = defineAction({
       noSpace,
       corrupt: raised('CORRUPT'),
       worthwhile: members.filter(({ worth }) => worth).map((member) => member.name),
-      advice: judgeQuotas(
-        members.map((each) => ({ ...each, member: each.name, sizeBytes: each.dbSizeBytes })),
-      ).map(messageOf),
+      advice: [
+        ...judgeQuotas(
+          members.map((each) => ({ ...each, member: each.name, sizeBytes: each.dbSizeBytes })),
+        ).map(messageOf),
+        ...members
+          .filter(({ quotaBytes }) => quotaBytes === 0)
+          .map((each) => `The quota of ${each.name} is unknown. Run etcd-inspect for the reason.`),
+      ],
     }
   },
 })

@@ -126,7 +126,7 @@ export const ofHosts = {
   ),
   'disk-low': message(
     'A disk has too little free space for a defragmentation or a backup.',
-    disk('Free up disk space.'),
+    disk('Free up disk space, but do not delete anything in the data directory.'),
   ),
   'disk-slow': message(
     "More than 1% of a member's disk writes were slower than the thresholds in etcd's own alerts.",

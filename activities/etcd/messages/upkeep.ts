@@ -29,7 +29,7 @@ export const ofSpace = {
       sentences(
         `${cluster} is rejecting writes because its database reached its quota (${list(alarms)}).`,
         compacted &&
-          `It has no old revisions left to compact. Delete keys, which etcd still allows, or raise quota-backend-bytes in each configuration file and restart the members one at a time. ${manually}`,
+          `It has no old revisions left to compact. Take a backup and delete keys that no application needs, which etcd still allows, or raise quota-backend-bytes in each configuration file and restart the members one at a time. ${manually}`,
         smaller !== undefined &&
           `The data fits the quota of the other members. Set quota-backend-bytes to ${quotaBytes} for ${list(smaller)} too, and restart one member at a time. ${manually}`,
       ),
@@ -47,9 +47,14 @@ export const ofSpace = {
     (use: Use & { advisedBytes: number | undefined }) =>
       `${use.member} needs ${share(use)} for its keys and their revisions, which defragmentation cannot reclaim${
         use.advisedBytes === undefined
-          ? '. etcd is not designed for more than 8 GiB. Find out which client is writing so much, delete keys, or move data to another cluster.'
-          : `. Compact any old revisions, delete keys, or raise quota-backend-bytes to ${bytesText(use.advisedBytes)}.`
+          ? '. etcd is not designed for more than 8 GiB. Find out which client is writing so much. Take a backup, then delete keys that no application needs, or move data to another cluster.'
+          : `. Take a backup before you compact old revisions or delete keys, or raise quota-backend-bytes to ${bytesText(use.advisedBytes)}.`
       }`,
+  ),
+  'quota-unknown': message(
+    'A quota could not be read, and the database is larger than 80% of the default quota.',
+    ({ member, sizeBytes }: { member: string; sizeBytes: number }) =>
+      `The database of ${member} has ${bytesText(sizeBytes)}, and its quota could not be read. With the default of 2 GiB, writes may stop soon. Check its quota-backend-bytes, and make its metrics readable (etcd.metricsUrl).`,
   ),
   'quotas-differ': message(
     'The members have different quotas.',

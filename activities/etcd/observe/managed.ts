@@ -33,6 +33,6 @@ export async function observeManaged(
     hosts,
     ...(patroni && { patroni }),
     certificates: own.certificates,
-    unknown: [members, own, ...hosts, patroni].flatMap((part) => part?.unknown ?? []),
+    unknown: [members, own, ...hosts, space, patroni].flatMap((part) => part?.unknown ?? []),
   }
 }

@@ -124,7 +124,10 @@ async function diskObstacles({ remote: host, layout }: EtcdHost): Promise<readon
   return [...stdout.matchAll(/^(read-only|inodes) (.*)$/gm)].map(([, what, path]) => {
     const where = `${path} on ${host.name}`
     return what === 'inodes'
-      ? breaking('room', `The file system of ${where} has no free inodes. Delete files there.`)
+      ? breaking(
+          'room',
+          `The file system of ${where} has no free inodes. Delete files that you no longer need, but none in the data directory.`,
+        )
       : breaking('permission', `${where} is read-only. Check the disk and how it is mounted.`)
   })
 }

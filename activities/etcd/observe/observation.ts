@@ -274,7 +274,8 @@ export interface Observation {
   readonly slow: readonly { readonly member: string; readonly answerMs: number }[]
   readonly hosts: readonly ObservedHost[]
   readonly ways: readonly NetworkPath[]
-  readonly databases: readonly (z.output<typeof databaseSeen> & { readonly metrics: MemberMetrics })[]
+  /** If a member's metrics could not be read, `unknown` has the reason. */
+  readonly databases: readonly (z.output<typeof databaseSeen> & { readonly metrics?: MemberMetrics })[]
   /** True if a database is nearly full and is known to have no old revisions left. */
   readonly isCompacted: boolean
   /** The worker's own certificates. */

@@ -82,7 +82,7 @@ async function observeOnce(
     Promise.all(before.map(examine)),
     isLost ? findReaddressed(scope, before) : [],
     examineRunning(scope, { etcd, hosts: isLost || details ? before : [] }),
-    details ? observeDatabases(scope, etcd) : { databases: [], isCompacted: false },
+    details ? observeDatabases(scope, etcd) : { databases: [], unknown: [], isCompacted: false },
     details ? observeControlPlane(scope, isLost) : noControlPlane,
     details && !isLost ? observePatroni(scope) : undefined,
   ])
@@ -98,7 +98,9 @@ async function observeOnce(
     ...(patroni && { patroni }),
     certificates: own.certificates,
     moves: details ? await findMoves(scope, { etcd, hosts }) : [],
-    unknown: [members, own, ...hosts, network, ...running, patroni].flatMap((part) => part?.unknown ?? []),
+    unknown: [members, own, ...hosts, network, ...running, space, patroni].flatMap(
+      (part) => part?.unknown ?? [],
+    ),
   }
 }
 

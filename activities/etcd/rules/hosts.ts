@@ -82,7 +82,7 @@ const signsOfLoad = ['slow_apply_total', 'slow_read_indexes_total', 'heartbeat_s
 )
 
 function judgeSpeed({ etcd, databases, slow }: Observation): readonly RuleFinding[] {
-  return databases.flatMap(({ member, metrics }) => {
+  return databases.flatMap(({ member, metrics = {} }) => {
     const on = { member, host: etcd.byName[member]?.host ?? '' }
     const disk = Object.entries(diskLimits).flatMap(([metric, seconds]) => {
       const count = metrics[`${metric}_count`] ?? 0

@@ -21,6 +21,11 @@ const room = (
 test.each<[string, readonly Room[], readonly object[]]>([
   ['room enough', [room('a'), room('b'), room('c')], []],
   ['nothing is known', [room('a', { quotaGiB: 0, inUseGiB: 9 })], []],
+  [
+    'an unknown quota that may be near',
+    [room('a', { quotaGiB: 0, sizeGiB: 1.7 })],
+    [{ code: 'quota-unknown' }],
+  ],
   ['quotas that differ', [room('a'), room('b', { quotaGiB: 4 })], [{ code: 'quotas-differ' }]],
   [
     'present keys take most of it',

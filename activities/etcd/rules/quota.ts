@@ -70,6 +70,7 @@ export interface Room extends Omit<DatabaseSize, 'noSpace'> {
   readonly freeBytes?: number
 }
 
+const defaultBytes = 2 * 2 ** 30
 const largestBytes = 8 * 2 ** 30
 
 const setQuota = (bytes: number) => run('etcd-reconfigure', { settings: `quota-backend-bytes=${bytes}` })
@@ -82,7 +83,11 @@ export function judgeQuotas(rooms: readonly Room[]): readonly RuleFinding[] {
   const tight = known
     .filter(({ inUseBytes, quotaBytes }) => inUseBytes >= tightShare * quotaBytes)
     .toSorted((a, b) => b.inUseBytes / b.quotaBytes - a.inUseBytes / a.quotaBytes)
+  const unchecked = rooms.filter(
+    ({ sizeBytes, quotaBytes }) => quotaBytes === 0 && isNearQuota({ sizeBytes, quotaBytes: defaultBytes }),
+  )
   return [
+    ...unchecked.slice(0, 1).map(({ member, sizeBytes }) => found('quota-unknown', { member, sizeBytes })),
     ...(sizes.size > 1 ? [found('quotas-differ', { quotas }, setQuota(Math.max(...sizes)))] : []),
     ...tight.slice(0, 1).map(({ member, inUseBytes: bytes, quotaBytes }) => {
       const advised = quotaBytes < largestBytes ? [Math.min(largestBytes, 2 * quotaBytes)] : []

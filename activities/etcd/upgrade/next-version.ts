@@ -25,6 +25,6 @@ export function imageAllows(
 ): Answer {
   if (!serviceManager(layout.service).hasFixedImage || next === wanted) return yes
   return no(
-    `The container on ${name} runs ${next ? `etcd ${next}` : 'an unknown version of etcd'} from its image, which Quorate cannot change. Recreate the container from an etcd ${wanted} image.`,
+    `The container on ${name} runs ${next ? `etcd ${next}` : 'an unknown version of etcd'} from its image, which Quorate cannot change. Recreate the container from an etcd ${wanted} image, with the same mounts. If its data directory is not on one, copy it out first, because it is deleted with the container.`,
   )
 }

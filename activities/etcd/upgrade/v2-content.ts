@@ -39,7 +39,7 @@ export function v2Obstacle({ name, host, skipsCheck, binDir, code, said }: V2Ans
   if (said.includes('custom content')) {
     return skipsCheck
       ? ''
-      : `${name} has v2 store keys, which would prevent etcd 3.6 from starting (${said}). Migrate them to v3 or, if they can be discarded, set --v2-deprecation=write-only-skip-check on every member with etcd-reconfigure.`
+      : `${name} has v2 store keys, which would prevent etcd 3.6 from starting (${said}). No snapshot has them. Migrate them to v3 or, if they can be discarded, save them through the v2 API and set --v2-deprecation=write-only-skip-check on every member with etcd-reconfigure.`
   }
   return `Could not check ${name} for v2 store keys (${said || `exit code ${code}`}). Install etcdutl 3.5.32 or later in ${binDir} on ${host}.`
 }

@@ -17,8 +17,8 @@ describeOnHosts('etcd in the layouts of k3s and RKE2', () => {
 
   const password = 'f00dfacef00dfacef00dface'
   const token = `K10${'ab'.repeat(32)}::server:${password}`
-  const install = (name: string, program: string, address: string) => `set -e
-    server=/var/lib/rancher/${name}/server tls=/var/lib/rancher/${name}/server/tls/etcd
+  const install = (root: string, program: string, address: string) => `set -e
+    server=${root}/server tls=${root}/server/tls/etcd
     mkdir -p $tls $server/db/etcd && chmod 700 $server $server/db/etcd && cd $tls
     make() { out=$1; shift; openssl req -x509 -newkey rsa:2048 -nodes -days 300 -subj /CN=$out -keyout $out.key -out $out.crt "$@" 2>/dev/null; }
     sign() { make $1 -CA $2.crt -CAkey $2.key -addext basicConstraints=CA:FALSE -addext extendedKeyUsage=$3 -addext subjectAltName=IP:${address},IP:127.0.0.1; }
@@ -54,13 +54,13 @@ END
     rm -rf /opt/etcd /etc/etcd /usr/local/bin/etcd* /etc/systemd/system/etcd.service; systemctl daemon-reload`
 
   test.each([
-    ['k3s', 'h2', 'k3s-server'],
-    ['rke2', 'h3', 'etcd'],
-  ])('%s is discovered, and its backups have a token that fits', async (cluster, host, program) => {
+    ['k3s', 'h2', 'k3s-server', '/srv/kube'],
+    ['rke2', 'h3', 'etcd', '/var/lib/rancher/rke2'],
+  ])('%s is discovered, and its backups have a token that fits', async (cluster, host, program, root) => {
     const { lab, directory } = world
     const run = async (runbook: string, inputs = {}): Promise<Untyped> =>
       (await (await world.start(runbook, { cluster, ...inputs })).result()).outputs
-    await shell(lab, host, install(cluster, program, lab.host(host).address))
+    await shell(lab, host, install(root, program, lab.host(host).address))
     const file = `${lab.inventory}.found`
     const ssh = [
       '--identity',
@@ -99,12 +99,16 @@ END
     for (const path of [`${backup.path}.json`, ...stored.map((name) => join(directory, name))])
       expect(readFileSync(path).includes(password)).toBe(false)
 
-    await shell(lab, host, `echo other >/var/lib/rancher/${cluster}/server/token`)
+    await shell(lab, host, `echo other >${root}/server/token`)
     expect((await run('etcd-backup')).missed).toHaveLength(1)
     expect(
       await failureMessage(await world.start('etcd-backup-drill', { cluster, host: 'worker' })),
     ).toContain('server token')
-    await shell(lab, host, 'systemctl stop stand-in')
+    // The printed command must end the etcd that outlives RKE2's unit.
+    const [, endPod] = /; (pkill .*)$/m.exec(instructions.join('\n')) ?? []
+    expect(endPod !== undefined).toBe(cluster === 'rke2')
+    await shell(lab, host, endPod?.replace('DATA_DIR', root) ?? 'systemctl stop stand-in')
+    await shell(lab, host, `while pgrep -x ${program}; do sleep 0.1; done`)
     expect(await run('etcd-inspect')).toMatchObject({
       runbooks: [],
       hosts: [expect.anything(), expect.stringContaining('STOPPED')],
