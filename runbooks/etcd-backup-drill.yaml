@@ -5,7 +5,7 @@ title: Test a backup by restoring it on a scratch host
 situation: You need to take or test a backup
 description: |
   The run copies the latest valid backup to a scratch host, decrypting it in transit, and restores it into a temporary
-  directory. It starts a throwaway etcd on loopback with the restored data. It checks the revision, keys and hash
+  directory. It starts a private, temporary etcd with the restored data. It checks the revision, keys and hash
   against the backup's manifest, and compares a sample of keys with the live cluster. Finally, it removes everything
   from the scratch host. The cluster itself is not modified. If there is a continuous backup, the run also reads and
   applies all changes made after the snapshot. A snapshot that you specify can come from any tool and can be compressed.

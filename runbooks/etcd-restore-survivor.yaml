@@ -6,7 +6,7 @@ situation: The cluster has lost quorum
 description: |
   Use this when a cluster has permanently lost quorum but a member still has its data. That data is usually newer than
   any backup. The run stops all reachable members and prevents them from starting. It chooses the data with the most
-  up-to-date log and tests a copy of it with a throwaway etcd on loopback. It then shows what would be lost and asks for
+  up-to-date log and tests a copy of it with a private, temporary etcd. It then shows what would be lost and asks for
   approval. By default (`identity: new`), it takes a snapshot of the copy and restores all members from it as a new
   cluster. No old member can join that cluster, the revision never goes backwards, and the survivor's original data is
   not modified. With `identity: same`, the survivor's original data becomes a single-member cluster with the same IDs.

@@ -10,17 +10,20 @@
 #   most       the maximum number of keys to print, counted separately for written and deleted keys
 #   skipped    an extended regular expression for keys to skip
 #   the rest   the etcdctl flags for connecting to the restored cluster
+# Input, after that of throwaway-functions.sh: a line with the login for the restored cluster, which may be empty.
 # Output: `revision NUMBER` for the old data, `key created|changed|deleted KEY` for each later change, `total NUMBER`
 # for the written keys, and `deleted NUMBER`. Also `unlisted WHY` if the restored cluster's keys cannot be listed.
 #
 # Kubernetes compacts its history every few minutes, so deletions must be inferred: a key was deleted if it came from
 # the restored snapshot but is missing from the old data.
 
+. ../etcd/backup/login-function.sh
 . ../etcd/restore/throwaway-functions.sh
 . ../etcd/restore/copy-directory-function.sh
 
 data=$1 copy=$2 name=$3 log=$4 after=$5 most=$6 skipped=$7
 shift 7
+read_login
 
 throwaway_clean() { remove_entry "$copy"; }
 throwaway_begin

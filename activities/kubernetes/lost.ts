@@ -33,7 +33,7 @@ const limitMs = 60 * 60_000
 export const kubernetesLost = defineAction({
   name: 'kubernetes.lost',
   title: 'find the objects lost in a restore',
-  doc: `Inspects the data that this run moved aside and lists the Kubernetes objects that were written after a given revision. Also lists the objects that were deleted after that revision and have therefore reappeared in the restored cluster. Starts a temporary etcd on the host with the newest data. That etcd listens on loopback and uses a copy of the data, which is removed afterwards. Reads at most ${mostKeys} keys, and lists at most ${maxObjectsPerKind} objects per kind and ${maxObjects} in total. Ignores events and leases.`,
+  doc: `Inspects the data that this run moved aside and lists the Kubernetes objects that were written after a given revision. Also lists the objects that were deleted after that revision and have therefore reappeared in the restored cluster. Starts a temporary etcd on the host with the newest data. That etcd uses a copy of the data, which is removed afterwards. Reads at most ${mostKeys} keys, and lists at most ${maxObjectsPerKind} objects per kind and ${maxObjects} in total. Ignores events and leases.`,
   effect: 'change',
   needs: ['api', 'host'],
   subject: ['cluster'],
@@ -132,7 +132,7 @@ async function laterKeys(place: EtcdHost, { path, log }: Record<'path' | 'log', 
     part: 'lost',
     script: lostScript,
     words: [...words, String(mostKeys), unimportantKeys, `--endpoints=${endpoints.join(',')}`, ...flags],
-    login,
+    stdin: `${login}\n`,
     limitMs,
   })
 }

@@ -24,7 +24,7 @@ import { type EtcdHost, etcdHost, onHostInput } from '../host/etcd-host.ts'
 export const settingsTry = defineAction({
   name: 'etcd.settings.try',
   title: 'check that etcd starts with new settings',
-  doc: "Starts a throwaway etcd on a host with the member's configuration plus the changes, to detect invalid values and unreadable files before the member is stopped. The throwaway etcd runs briefly on loopback as the member's user, without data, and uses any newly staged certificates. If it fails to start, the action refuses with etcd's error message.",
+  doc: "Starts a throwaway etcd on a host with the member's configuration plus the changes, to detect invalid values and unreadable files before the member is stopped. The throwaway etcd runs briefly as the member's user, without data or ports, and uses any newly staged certificates. If it fails to start, the action refuses with etcd's error message.",
   effect: 'change',
   needs: ['host'],
   unattended: true,

@@ -63,7 +63,7 @@ export const changesDecryptable: Precondition<Pick<Applying, 'cluster' | 'point'
 export const changesApply = defineAction({
   name: 'changes.apply',
   title: 'apply changes to the snapshot',
-  doc: 'Creates a snapshot of a later state: starts a temporary etcd on loopback from the snapshot, applies the changes from the continuous backup and saves the result. Keys, values and leases are preserved. Keys that were written after the snapshot or that have a lease get different revisions and versions. Does not change the cluster.',
+  doc: 'Creates a snapshot of a later state: starts a temporary etcd from the snapshot, applies the changes from the continuous backup and saves the result. Keys, values and leases are preserved. Keys that were written after the snapshot or that have a lease get different revisions and versions. Does not change the cluster.',
   effect: 'change',
   needs: ['workHost'],
   unattended: true,

@@ -7,7 +7,7 @@ import { receivedDirectory } from './received-copies.ts'
 import { runThrowaway, throwawayFacts } from './throwaway.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
+import { loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
 import { findBackups, backupLocations } from '../backup/store.ts'
@@ -22,7 +22,7 @@ import { withScratchEtcd } from './scratch.ts'
 export const backupDrill = defineAction({
   name: 'backup.drill',
   title: 'test a backup by restoring it',
-  doc: "Restores a decrypted backup to a temporary directory on a host and starts a temporary single-member etcd from it on loopback. Compares the revision, key count and key hash with the backup's manifest, and a sample of keys with the running cluster. Checks that a saved server token matches the data. Removes the restored data afterwards. Does not change the cluster.",
+  doc: "Restores a decrypted backup to a temporary directory on a host and starts a temporary single-member etcd from it. Compares the revision, key count and key hash with the backup's manifest, and a sample of keys with the running cluster. Checks that a saved server token matches the data. Removes the restored data afterwards. Does not change the cluster.",
   effect: 'change',
   needs: ['workHost'],
   unattended: true,
@@ -65,7 +65,6 @@ export const backupDrill = defineAction({
       part: 'drill',
       script: drillScript,
       words: [path, directory, String(sample)],
-      login: await readLogin(cluster),
       limitMs: 2 * 60 * 60_000,
     })
     const restored = throwawayFacts(lines, hostName)

@@ -203,7 +203,7 @@ export async function replaceIn(
 export const survivorLeases = defineAction({
   name: 'survivor.leases',
   title: "replace the survivor's leases",
-  doc: 'Does what leases.replace does, but in the data directory that survivor.force has turned into a single-member cluster. The member must still be stopped.',
+  doc: 'Does what leases.replace does, but in the data directory that survivor.force has turned into a single-member cluster in this run. The member must still be stopped.',
   effect: 'destroy',
   needs: ['host', 'process'],
   ...shared,

@@ -9,8 +9,9 @@
 #   client     for a data directory: the member's client URL
 #   log        for a data directory: the separate WAL directory, or ""
 #   bump       for a snapshot: the amount to add to the revision, or ""
-# Input, after the login credentials: the line `save` takes that snapshot. End of input stops etcd.
-# Output: `ready URL [DIRECTORY OF crt AND key]`, and after `save` the lines of `verify_snapshot`.
+# Input, after that of throwaway-functions.sh: the line `save` takes that snapshot, and the line `keep` then moves it to
+# `result`. In between, the worker reads the WAL. End of input stops etcd.
+# Output: `ready URL`, and after `save` the line `stopped` and the lines of `verify_snapshot`.
 
 . ./throwaway-functions.sh
 . ../../host/files/even-functions.sh
@@ -24,7 +25,7 @@ trap 'exit 1' PIPE
 make_directory "$work" || exit 1
 if [ -n "$throwaway_advertise" ]; then
   throwaway_start "$snapshot" "$name" --max-request-bytes 16000000 ${log:+--wal-dir="$log"}
-  echo "ready $throwaway_url $throwaway_keys"
+  echo "ready $throwaway_url"
   read -r word
   throwaway_stop
   [ -z "$log" ] || give "$log" "$throwaway_ids" || exit 1
@@ -37,9 +38,11 @@ if [ -x "$bin/etcdutl" ]; then program=$bin/etcdutl; else program=$bin/etcdctl; 
   --initial-cluster "$name=http://127.0.0.1:1" --initial-advertise-peer-urls http://127.0.0.1:1 \
   --initial-cluster-token "quorate-scratch-$$") >&2 </dev/null || fail 'the snapshot could not be restored'
 throwaway_start "$work/data" "$name" --max-request-bytes 16000000
-echo "ready $throwaway_url $throwaway_keys"
+echo "ready $throwaway_url"
 read -r word && [ "$word" = save ] || exit 0
 ctl_writes=$work/saved.db.part ctl --command-timeout="${limit}s" snapshot save "$work/saved.db" >&2 || fail 'the changed data could not be saved'
 throwaway_stop
+echo stopped
 verify_snapshot "$work/saved.db"
+read -r word && [ "$word" = keep ] || exit 0
 make_directory "${result%/*}" && commit "$work/saved.db" "$result"

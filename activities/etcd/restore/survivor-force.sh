@@ -9,7 +9,8 @@
 #   throwaway_advertise   its client URL
 #   owner                 the USER:GROUP that will own the data, or ""
 #   log                   the separate WAL directory, if any
-# Output: the lines of `throwaway_report`, the line `mended`, and the report with the new peer URLs.
+# Output: the lines of `throwaway_report`, the line `mended`, the report with the new peer URLs, and
+# `auth off` if authentication is disabled.
 #
 # The copy only gets its final name when it is on disk, so a retry never overwrites it with modified data.
 
@@ -36,6 +37,8 @@ if ctl alarm list | grep -q NOSPACE; then
 fi
 ctl member update "$id" --peer-urls="$peer" >&2 || fail "the peer URL could not be set to $peer"
 throwaway_report
+# etcdctl ignores a login only if authentication is disabled. Source: etcd, `ErrAuthNotEnabled` in client/v3/client.go.
+! ctl --user=quorate-no-user:none get --keys-only quorate-throwaway >/dev/null 2>&1 || echo 'auth off'
 throwaway_stop
 [ -z "$log" ] || give "$log" "$throwaway_ids" || exit 1
 flush_tree "$data" ${log:+"$log"}

@@ -1,9 +1,10 @@
+import { basename } from 'node:path/posix'
 import { z } from 'zod'
 import { dataLoss, loss } from './data-loss.ts'
 import { aloneOn } from '../../../dsl/inventory/cluster-model.ts'
 import { defineAction } from '../../engine/action/action.ts'
-import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
-import { snapshotFacts } from '../backup/snapshot-script.ts'
+import { loginReadable } from '../backup/etcdctl-access.ts'
+import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { findPeerUrls } from '../config/member-urls.ts'
 import { findScratch } from '../host/places.ts'
@@ -17,6 +18,12 @@ import { programsInstalled, runbookForLoss } from './preconditions.ts'
 import { survivorSnapshot } from './received-copies.ts'
 import { memberData, roomForCopy, survivorStopped } from './survivor-preconditions.ts'
 import { runThrowaway, throwawayFacts } from './throwaway.ts'
+import { readAddedLog, requestsIn } from './added-log.ts'
+import { discardedAdvice, whyUnproven } from './proof.ts'
+import { originOfMember } from './scratch.ts'
+import { directoryOf, hostFiles } from '../backup/files.ts'
+import { jobKey } from '../../engine/action/job-key.ts'
+import { forgetJob } from '../../host/ssh/forget-job.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { clientUrl } from '../../../dsl/etcd/layout.ts'
@@ -52,7 +59,7 @@ export const triedSurvivor = z.strictObject({
 export const survivorTry = defineAction({
   name: 'survivor.try',
   title: "try a survivor's data",
-  doc: "Copies a stopped member's data directory, starts a temporary etcd from the copy on loopback with --force-new-cluster, and reports what the copy contains. Takes a verified snapshot and removes the copy. Does not change the data directory.",
+  doc: "Copies a stopped member's data directory, starts a temporary etcd from the copy with --force-new-cluster, and reports what the copy contains. Takes a verified snapshot, proves that nothing was written to the copy before it, and removes the copy. Does not change the data directory.",
   effect: 'change',
   needs: ['host'],
   input,
@@ -69,28 +76,49 @@ export const survivorTry = defineAction({
   ],
   run: async (asked, context) => {
     const place = etcdHost(asked, context)
-    const { remote: host, layout } = place
-    const { name, data, log, login } = await stoppedMember(place)
-    const copy = await findScratch(host, layout, 'try', context.run)
-    const path = survivorSnapshot(host, asked.cluster, context)
-    const words = [data.path, copy, name, path, ...log]
-    const lines = await runThrowaway(place, { part: 'try', script: tryScript, words, login, limitMs })
-    const { members: _, ...seen } = throwawayFacts(lines, asked.host)
-    const { hash, sizeBytes, sha256, revision } = snapshotFacts(lines, asked.host)
-    // A running etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
-    if (Math.max(1, revision) !== seen.revision) {
-      throw new ActionError(
-        `The copy of ${data.path} on ${asked.host} had revision ${seen.revision}, but its snapshot has ${revision}. Something wrote to the copy. Find out what is running on that host, then retry.`,
-      )
-    }
-    return { ...seen, path, hash, sizeBytes, sha256 }
+    const tried = (await tryCopy(place, 1000)) ?? (await tryCopy(place, 10_000))
+    if (tried) return tried
+    throw new ActionError(
+      `Leases expired in the copy of the data on ${asked.host} before its snapshot was taken, so the snapshot lacks their keys. The member's data is intact. Retry when the host is less busy.`,
+    )
   },
 })
+
+/**
+ * Returns undefined if a lease expired before the snapshot was taken. A longer election timeout delays etcd's start,
+ * but extends every lease by as much. Source: etcd 3.4 to 3.7, `Promote` in lease/lessor.go.
+ */
+async function tryCopy(place: EtcdHost, electionMs: number) {
+  const { name: on, remote: host, layout, cluster, context } = place
+  const { name, data, log } = await stoppedMember(place)
+  const copy = await findScratch(host, layout, 'try', context.run)
+  const path = survivorSnapshot(host, cluster.name, context)
+  const words = [data.path, copy, name, path, String(electionMs), ...log]
+  const lines = await runThrowaway(place, { part: 'try', script: tryScript, words, limitMs })
+  const { members: _, raftIndex, ...seen } = throwawayFacts(lines, on)
+  const { hash, sizeBytes, sha256, revision } = snapshotFacts(lines, on)
+  const added = requestsIn(lineOf(lines, 'log'))
+  // No revocation may change the snapshot, so it does not matter here who asked for one.
+  const why = whyUnproven(added, { through: raftIndex, mayUseAuth: true }, on)
+  const hasExpired = added.some(({ kind, index }) => kind === 'LeaseRevoke' && index <= raftIndex)
+  if (why !== '' || hasExpired || revision > seen.revision) {
+    await forgetJob(host, jobKey(context, 'try'))
+    await hostFiles(host, context.signal).remove(directoryOf(path), [basename(path)])
+    if (why === '') return undefined
+    throw new ActionError(`${why} ${discardedAdvice}`)
+  }
+  // A running etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
+  if (Math.max(1, revision) !== seen.revision)
+    throw new ActionError(
+      `The copy of ${data.path} on ${on} had revision ${seen.revision}, but its snapshot has ${revision}. Use another member's data, or restore a backup.`,
+    )
+  return { ...seen, path, hash, sizeBytes, sha256 }
+}
 
 export const survivorForce = defineAction({
   name: 'survivor.force',
   title: 'force a single-member cluster from a survivor',
-  doc: "Turns a stopped member's data directory into a single-member cluster. Starts etcd on it once with --force-new-cluster, on loopback and outside the service manager, so the flag never appears in any configuration. Sets the member's peer URLs from its configuration and stops etcd. If a NOSPACE alarm is active, defragments the database and disarms the alarm. Retains a copy of the original data on the same disk. Afterwards, service.start can start the member. The member ID and cluster ID do not change, so the old data of all other members must stay fenced permanently.",
+  doc: "Turns a stopped member's data directory into a single-member cluster. Starts etcd on it once with --force-new-cluster, outside the service manager, so the flag never appears in any configuration. Sets the member's peer URLs from its configuration and stops etcd. If a NOSPACE alarm is active, defragments the database and disarms the alarm. Retains a copy of the original data on the same disk, and proves against it that nobody else wrote to the data. Afterwards, service.start can start the member. The member ID and cluster ID do not change, so the old data of all other members must stay fenced permanently.",
   effect: 'destroy',
   needs: ['host', 'process'],
   ...shared,
@@ -117,18 +145,22 @@ export const survivorForce = defineAction({
   run: async (asked, context) => {
     const place = etcdHost(asked, context)
     const { remote: host, layout } = place
-    const { name, data, log, login } = await stoppedMember(place)
-    const [kept, owner, peers] = await Promise.all([
-      findScratch(host, layout, 'before-force', context.run),
+    const { name, data, log } = await stoppedMember(place)
+    const [{ kept, logs, next }, owner, peers] = await Promise.all([
+      originOfMember(context, host, layout),
       readOwner(host, layout),
       findPeerUrls(context, place.cluster, { from: asked.host, host: asked.host }),
     ])
     const id = data.identity?.memberId ?? ''
     const words = [data.path, kept, name, id, peers.join(','), clientUrl(layout), owner, ...log]
-    const lines = await runThrowaway(place, { part: 'force', script: forceScript, words, login, limitMs })
+    const lines = await runThrowaway(place, { part: 'force', script: forceScript, words, limitMs })
     const cut = lines.findIndex((line) => line.startsWith('mended'))
     const before = throwawayFacts(lines.slice(0, cut), asked.host)
-    const { members, ...after } = throwawayFacts(lines.slice(cut + 1), asked.host)
+    const { members, raftIndex: through, ...after } = throwawayFacts(lines.slice(cut + 1), asked.host)
+    const earlier = { index: Infinity, kinds: ['MemberUpdate', 'Alarm'] } as const
+    const expected = { through, earlier, mayUseAuth: !lines.includes('auth off') }
+    const why = whyUnproven(await readAddedLog(host, logs, context.signal), expected, asked.host)
+    if (why !== '') throw new ActionError(`${why} ${next}`)
     const [own, stranger] = members
     if (own?.id !== after.memberId || stranger !== undefined) {
       throw new ActionError(
@@ -150,7 +182,7 @@ async function stoppedMember({ name: on, remote: host, layout, cluster }: EtcdHo
   const { inPlace: data } = await readDataDirectories(host, layout)
   if (!data) throw new ActionError(`${layout.dataDir} on ${on} no longer exists. Find out who removed it.`)
   const log = layout.walDir === undefined ? [] : [data.log]
-  return { name: memberOn(cluster, on) ?? on, data, log, login: await readLogin(cluster) }
+  return { name: memberOn(cluster, on) ?? on, data, log }
 }
 
 const tryScript = shellScript('etcd/restore/survivor-try.sh')

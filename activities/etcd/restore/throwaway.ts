@@ -16,9 +16,10 @@ import { type EtcdHost, runScript } from '../host/etcd-host.ts'
 import { z } from 'zod'
 import { hex32, keysHash, lineOf } from '../backup/snapshot-script.ts'
 import { urls } from '../client/answers.ts'
+import { certificateLines, createOneTimeCertificate } from './one-time-certificate.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
-/** A temporary etcd that runs on a host's loopback, on its own ports and outside the service manager. */
+/** A temporary etcd that runs outside the service manager, on loopback ports that require a one-time certificate. */
 export interface Throwaway {
   /** Directory of the PID file that a retry looks up. Defaults to a subdirectory of the work directory. */
   readonly notes?: string
@@ -28,8 +29,8 @@ export interface Throwaway {
   readonly script: string
   /** The script's arguments, after the three that throwaway-functions.sh consumes. */
   readonly words: readonly string[]
-  /** `USER:PASSWORD`, if the data has authentication enabled. */
-  readonly login?: string
+  /** Input for the script, after the lines that throwaway-functions.sh consumes. */
+  readonly stdin?: string
   /** The host kills etcd after this time, even if no caller is still waiting for it. */
   readonly limitMs: number
 }
@@ -40,12 +41,13 @@ export interface Throwaway {
  */
 export async function runThrowaway(place: EtcdHost, throwaway: Throwaway): Promise<readonly string[]> {
   const { remote: host, layout, context } = place
-  const { part, script, words, login = '', limitMs } = throwaway
+  const { part, script, words, stdin = '', limitMs } = throwaway
   const mark = `${throwaway.notes ?? `${host.workDir}/throwaway`}/${plainName(jobKey(context, part))}`
   const limit = String(Math.ceil(limitMs / 1000))
   const all = ['throwaway', layout.binDir, mark, limit, ...words]
   try {
-    const { stdout } = await runScript(place, script, all, { part, stdin: `${login}\n` })
+    const keys = certificateLines(createOneTimeCertificate())
+    const { stdout } = await runScript(place, script, all, { part, stdin: keys + stdin })
     return stdout.split('\n').filter(Boolean)
   } catch (error) {
     if (!(error instanceof JobFailed)) throw error
@@ -83,6 +85,8 @@ export function throwawayFacts(lines: readonly string[], host: string) {
       clusterId: Status.header.cluster_id,
       version: Status.version,
       revision: Status.header.revision,
+      /** The log had reached this index when etcd reported that revision. */
+      raftIndex: Status.raftIndex,
       keys: Number(lineOf(lines, 'count')),
       /** Hash of the keys at that revision, eight hex digits. Comparable only at the same `compactRevision`. */
       kvHash: hex32(HashKV.hash),
@@ -103,7 +107,9 @@ function parse(json: string): unknown {
 
 const id = z.union([z.string(), z.number()]).transform((decimal) => BigInt(decimal).toString(16))
 const header = z.object({ cluster_id: id, member_id: id, revision: z.number().default(0) })
-const states = z.tuple([z.object({ Status: z.object({ header, version: z.string() }) })])
+const states = z.tuple([
+  z.object({ Status: z.object({ header, version: z.string(), raftIndex: z.number() }) }),
+])
 const memberList = z.object({
   members: z.array(z.object({ ID: id, name: z.string().default(''), peerURLs: urls.default([]) })),
 })
