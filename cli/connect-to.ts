@@ -3,6 +3,7 @@ import { pageUrl } from '../dsl/util/address.ts'
 import { setting } from './command.ts'
 import type { Up } from './home.ts'
 import { keysOf, loginName } from './identity.ts'
+import { findOwnerKey } from '../client/owner-key.ts'
 import type { SigningKey } from '../client/signing.ts'
 
 /**
@@ -22,7 +23,10 @@ export async function connectTo(
     environment,
     consoleUrl: consoleUrl && pageUrl(consoleUrl.trim()),
     identity: loginName(environment),
-    keys: () => ({ ...keysOf(environment), owner }),
+    keys: () => ({
+      ...keysOf(environment),
+      owner: owner ?? findOwnerKey({ ...environment, ...(up && { QUORATE_STATE: up.state }) }),
+    }),
     uiUrl: uiUrl === undefined ? up?.uiUrl : pageUrl(uiUrl.trim()),
     fallback: up,
   })

@@ -50,7 +50,7 @@ test('goes on after each problem, says what it could not see, and makes no file'
     'workers unknown',
     'record unknown',
     'keys warning',
-    'policy warning',
+    'policy unknown',
     'notices unknown',
     'notices problem',
     'hosts problem',

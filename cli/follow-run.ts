@@ -43,7 +43,6 @@ export async function watchToEnd(
   const json = flags.on('json')
   const { follow } = await import('./view/follow.ts')
   const { decide } = await import('../client/decide.ts')
-  const signed = { sign: connection.keys?.().key }
   return withInterrupt(async (interrupt, abort) => {
     const last = await follow(connection, id, {
       terminal,
@@ -52,9 +51,9 @@ export async function watchToEnd(
       signal: AbortSignal.any([interrupt, ...(local ? [local.leave.signal] : [])]),
       controls: {
         decide: (name, argument) =>
-          decide(connection, id, name, { ...argument, by: currentUser(environment), door: 'cli' }, signed),
+          decide(connection, id, name, { ...argument, by: currentUser(environment), door: 'cli' }),
         leave: abort,
-        person: { name: currentUser(environment), signs: signed.sign !== undefined },
+        person: { name: currentUser(environment), signs: connection.keys?.().key !== undefined },
       },
     })
     if (json && last !== undefined) terminal.out(JSON.stringify(runJson(last)))

@@ -2,7 +2,10 @@ import type { Archive } from '../audit/record/archive.ts'
 import type { NewEvent, RunBegan } from '../audit/record/event.ts'
 import { parseStored } from '../audit/record/sql.ts'
 import type { TemporalConnection } from '../client/connection.ts'
-import { Rejected } from '../client/errors.ts'
+import { fetchRun } from '../audit/collect/fetch-run.ts'
+import { loadedIn } from '../audit/collect/read-history.ts'
+import { programText, runBegan } from '../audit/record/from-run.ts'
+import { Rejected, unlessNotFound } from '../client/errors.ts'
 import { describeRun, listRuns } from '../client/run.ts'
 import { inspection, type RuledInventory, targetOf, targetOfRun } from '../dsl/policy/permit.ts'
 import type { Program } from '../dsl/program/program.ts'
@@ -35,6 +38,25 @@ export async function findUnadmitted(
       found.push({ id, key, isFleet: runbook === 'quorateFleet', began: first.data })
   }
   return found
+}
+
+/**
+ * Copies the start of an active run from Temporal to an audit log that lacks it. Any client can forge that history, so
+ * only a person can ask for this. Does nothing for other runs.
+ */
+export async function restoreStart(
+  connection: TemporalConnection,
+  store: Archive,
+  id: string,
+): Promise<void> {
+  const { runId, status } = (await unlessNotFound(connection.client.workflow.getHandle(id).describe())) ?? {}
+  if (runId === undefined || status?.name !== 'RUNNING') return
+  const { key, executions } = await fetchRun(connection.client, id, runId)
+  const loaded = loadedIn(executions.flatMap(({ events }) => events))
+  if (loaded === undefined || (await store.eventsNamed(key, ['run.began'])).length > 0) return
+  const { signer: _signer, ...run } = loaded.run
+  const [program, at] = [await store.putBlob(programText(run)), new Date(loaded.atMs).toISOString()]
+  await store.append([runBegan({ whose: { id, key }, loaded: run, program, at })])
 }
 
 /** Returns the audit event that retroactively admits an active run with its original request. Throws `Rejected`. */

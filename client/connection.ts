@@ -8,6 +8,7 @@ import { cloudUi } from '../views/pages/run-page.ts'
 import { type SignedStart, type StartProof, startStatement } from '../dsl/policy/signed.ts'
 import type { SigningKey } from './signing.ts'
 import { Unreachable } from './errors.ts'
+import { isWorkerRunning } from './is-alive.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import type { RequestSummary } from '../workflows/contract/ports.ts'
@@ -28,7 +29,7 @@ export interface TemporalConnection {
   /** The task queue that the workers poll for runs. */
   readonly taskQueue: string
   readonly client: Client
-  /** Opens the keys that sign start requests, alerts and cancellations. */
+  /** Opens the keys that sign start requests, decisions, alerts and cancellations. */
   readonly keys?: () => ConnectionKeys
   /** Links into the Temporal UI, if its address is known. */
   readonly ui?: UiLinks
@@ -43,7 +44,7 @@ export interface TemporalConnection {
 export interface ConnectionKeys {
   /** The key of a signer listed in the policy. */
   readonly key?: SigningKey | undefined
-  /** The key of the user who owns the `--local` servers. */
+  /** The key of the owner of a worker on this machine. */
   readonly owner?: SigningKey | undefined
 }
 
@@ -106,6 +107,25 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
   }
 }
 
+/** Returns a connection that omits the configured credentials, or undefined if there are none. */
+export function connectWithoutCredentials(environment: NodeJS.ProcessEnv): Connection | undefined {
+  const {
+    address: given = 'localhost:7233',
+    tls,
+    apiKey,
+    metadata = {},
+  } = readConfig(environment).connectionOptions
+  const { clientCertPair, ...server } = typeof tls === 'object' ? { ...tls } : { clientCertPair: undefined }
+  if (!clientCertPair && apiKey === undefined && Object.keys(metadata).length === 0) return undefined
+  const address = endpointOf(given) ?? given
+  // An API key turns TLS on, unless the configuration turns it off: `tls` in the SDK's `ConnectionOptions`.
+  const isSecure = Boolean(tls ?? apiKey !== undefined)
+  return lazyConnection(
+    { address, tls: isSecure && server, interceptors: [] },
+    proxyForGrpc(address, environment),
+  )
+}
+
 /** Returns the same connection with a different sender name in Temporal's history. */
 export const withIdentity = (connection: TemporalConnection, identity: string): TemporalConnection => ({
   ...connection,
@@ -128,12 +148,12 @@ export async function freshPollers(connection: TemporalConnection): Promise<read
 export async function requireWorker(connection: TemporalConnection): Promise<void> {
   const { address, taskQueue } = connection
   const workers = await freshPollers(connection)
-  const old = workers.filter(hasOldRules)
+  const old = workers.filter((one) => hasOldRules(one) && isWorkerRunning(one) !== false)
   if (old.length > 0)
     throw new Unreachable(
       `${mixedWorkersText(old, taskQueue)} If you just did, try again in ${pollerFreshSeconds} s, when Temporal no longer lists it. Nothing was started.`,
     )
-  if (workers.length > 0) return
+  if (workers.some((one) => !hasOldRules(one))) return
   throw new Unreachable(
     `No worker is polling task queue "${taskQueue}" at ${address}. Start one with \`quorate worker\`${taskQueue === defaultTaskQueue ? '' : ', or correct QUORATE_TASK_QUEUE'}. Nothing was started.`,
   )

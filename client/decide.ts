@@ -3,14 +3,16 @@ import { WorkflowUpdateFailedError } from '@temporalio/client'
 import { defined } from '../dsl/util/json.ts'
 import type { UpdateName } from '../workflows/contract/ports.ts'
 import type { RunStatus, UpdateAnswer, UpdateArgument } from '../workflows/contract/run-api.ts'
-import { decisionStatement } from '../dsl/policy/signed.ts'
-import { type TemporalConnection, isUnreachable } from './connection.ts'
+import { asOwner } from '../dsl/policy/owner.ts'
+import { isUnnamed } from '../dsl/policy/person.ts'
+import { decisionStatement, type SignedStatement } from '../dsl/policy/signed.ts'
+import { shortened } from '../dsl/util/text.ts'
+import { type ConnectionKeys, type TemporalConnection, isUnreachable } from './connection.ts'
 import { isNotFound, NoSuchRun, Rejected, Unreachable, unlessNotFound } from './errors.ts'
-import type { SigningKey } from './signing.ts'
 
 export interface DecideOptions {
-  /** Signs the decision. A policy with signers refuses unsigned decisions by default. */
-  readonly sign?: SigningKey | undefined
+  /** Signs the decision. Defaults to the connection's keys. */
+  readonly keys?: ConnectionKeys | undefined
   /** Idempotency key. The run handles each ID only once and repeats its response. Defaults to a new ID. */
   readonly updateId?: string
 }
@@ -25,14 +27,14 @@ export async function decide(
   id: string,
   decision: UpdateName,
   argument: UpdateArgument,
-  { sign, updateId = randomUUID() }: DecideOptions = {},
+  { keys = connection.keys?.(), updateId = randomUUID() }: DecideOptions = {},
 ): Promise<UpdateAnswer> {
   const handle = connection.client.workflow.getHandle(id)
   try {
-    const run = sign && { id, key: await keyOfRun(connection, id) }
+    const run = (keys?.key ?? keys?.owner) && { id, key: await keyOfRun(connection, id) }
     return await connection.ask(() => {
       const signed = run && decisionStatement({ run, decision, update: updateId, argument })
-      const args: [UpdateArgument] = [signed ? { ...argument, signature: sign.sign(signed) } : argument]
+      const args: [UpdateArgument] = [{ ...argument, ...(signed && signaturesOf(signed, keys)) }]
       return handle.executeUpdate<UpdateAnswer, [UpdateArgument]>(decision, { args, updateId })
     }, DECISION_TIMEOUT_MS)
   } catch (error) {
@@ -45,6 +47,42 @@ export async function decide(
     }
     throw error
   }
+}
+
+const signaturesOf = (statement: SignedStatement, { key, owner }: ConnectionKeys = {}) =>
+  defined({ signature: key?.sign(statement), owner: owner?.sign(statement) })
+
+/**
+ * Sends an unsigned decision again, under its author's name and with the owner's signature. `by` is the user who
+ * confirms it. Throws `Rejected` if the run does not hold a decision with this number.
+ */
+export function confirmDecision(
+  connection: TemporalConnection,
+  id: string,
+  status: RunStatus | undefined,
+  { number, by, door }: { readonly number: number; readonly by: string; readonly door: string },
+): Promise<UpdateAnswer> {
+  const held = status?.unconfirmed?.find((one) => one.number === number)
+  if (held === undefined)
+    throw new Rejected(
+      `Decision ${number} is not waiting for a confirmation. Nothing was changed. See \`quorate show ${id}\`.`,
+    )
+  const { owner } = connection.keys?.() ?? {}
+  if (owner === undefined)
+    throw new Rejected(
+      `Only the worker's owner can confirm a decision. Do so ${asOwner}. Nothing was changed.`,
+    )
+  const { decision, typed, value } = held
+  const comment = `${shortened(held.comment, 700)} (confirmed by ${shortened(by, 200)})`.trim()
+  const bound = decision === 'pause' || decision === 'resume' ? {} : boundTo(status)
+  const argument = {
+    ...bound,
+    ...defined({ typed, value }),
+    by: isUnnamed(held.by) ? by : held.by,
+    comment,
+    door,
+  }
+  return decide(connection, id, decision, argument, { keys: { owner } })
 }
 
 /** Returns the Temporal run ID of the first execution, which stays the same across continue-as-new. */

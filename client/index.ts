@@ -3,8 +3,9 @@ import { existsSync } from 'node:fs'
 import { defined } from '../dsl/util/json.ts'
 import type { Client, ClientOptions, RunPlan, CurrentRun, StartOptions, NamedValues } from './api.ts'
 import { openConnection } from './connection.ts'
-import { cancelRun, decide, type DecideOptions } from './decide.ts'
+import { cancelRun, decide } from './decide.ts'
 import { Rejected } from './errors.ts'
+import { findOwnerKey } from './owner-key.ts'
 import { planText, readPlan } from './plan-file.ts'
 import { planRun } from './plan-run.ts'
 import { describeRun, type RunSnapshot } from './run.ts'
@@ -20,8 +21,11 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
   if (!by) throw new Rejected('`connect` requires "by": the user or program to name in the audit log.')
   if (key && !existsSync(key.file))
     throw new Rejected(`${key.file} does not exist. Create a key with \`quorate key\`.`)
-  const signed: DecideOptions = key ? { sign: openSigningKey(key.file, key.signer) } : {}
-  const connection = await openConnection({ environment: settings, keys: () => ({ key: signed.sign }) })
+  const own = key && openSigningKey(key.file, key.signer)
+  const connection = await openConnection({
+    environment: settings,
+    keys: () => ({ key: own, owner: findOwnerKey(settings) }),
+  })
   const start = (request: Omit<StartRequest, 'by'>, { reason, wait, key: once }: StartOptions = {}) =>
     startRun(connection, { ...request, ...clusterIn(request.inputs), by, wait, reason, key: once })
   return {
@@ -47,7 +51,7 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
       if (waiting === undefined) throw new Rejected(`${id} was not waiting for a decision when it was read.`)
       const { step, ask, hash, covers } = waiting
       const argument = { ...options, step, hash, ...defined({ ask, covers }), by, door: 'api' }
-      return (await decide(connection, id, decision, argument, signed)).message
+      return (await decide(connection, id, decision, argument)).message
     },
     cancel: (id) => cancelRun(connection, id, by),
     close: () => connection.close(),

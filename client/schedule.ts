@@ -48,6 +48,8 @@ export interface ScheduleView extends ScheduleTimes {
   readonly zone?: string
   /** The key that signed the schedule. */
   readonly signer?: string
+  /** Set if the owner of a worker signed it. */
+  readonly byOwner?: true
   readonly nextMs?: number
   /** The ID of the last run that the schedule started. */
   readonly lastRun?: string
@@ -77,7 +79,7 @@ export async function requireAdmissible(
   await requireWorker(connection)
   const { client, taskQueue } = connection
   const { start, memo } = signedStart(connection, request)
-  const input = { start, signature: memo.proof?.signature }
+  const input = { start, signature: memo.proof?.signature, owner: memo.proof?.owner }
   const why: unknown = await connection
     .ask(
       () =>
@@ -135,6 +137,7 @@ export async function createSchedule(
         cluster: typeof inputs['cluster'] === 'string' ? inputs['cluster'] : '',
         ...defined({
           signer: memo.proof?.signature?.signer,
+          byOwner: memo.proof?.owner && true,
           everyMs,
           clusters: fleet && [fleet.clusters].flat(),
         }),
@@ -185,6 +188,7 @@ export async function listSchedules(
           ...(Array.isArray(clusters) && { clusters: clusters.map(String) }),
           ...(typeof zone === 'string' && { zone }),
           ...(typeof signer === 'string' && { signer }),
+          ...(memo['byOwner'] === true && { byOwner: true }),
           ...(typeof everyMs === 'number' && { everyMs }),
           ...(Array.isArray(cron) && { cron: cron.map(String) }),
           ...defined({ nextMs: next, lastRun: last, lastPhase: lastRun?.phase }),

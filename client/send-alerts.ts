@@ -17,7 +17,7 @@ export async function sendAlerts(
   target: AlertTarget,
   alerts: readonly Alert[],
 ): Promise<void> {
-  const { key } = connection.keys?.() ?? {}
+  const { owner, key = owner } = connection.keys?.() ?? {}
   const signed = alerts.map((alert) =>
     key ? { ...alert, signature: key.sign(alertStatement(connection, target.cluster, alert)) } : alert,
   )

@@ -1,7 +1,7 @@
 import { type Content, html } from '../audit/report/markup.ts'
 import { page, runPath } from '../audit/site/frame.ts'
 import type { Page, SiteResponse } from '../audit/site/response.ts'
-import { boundTo, cancelRun, decide } from '../client/decide.ts'
+import { boundTo, cancelRun, confirmDecision, decide } from '../client/decide.ts'
 import { Rejected } from '../client/errors.ts'
 import { describeRun, listRuns, type RunSnapshot } from '../client/run.ts'
 import { standingText } from '../dsl/inventory/member-status.ts'
@@ -20,6 +20,7 @@ import { redirect } from './login.ts'
 import { linesHtml, live, membersHtml, reloading } from './markup.ts'
 import { questionHtml } from './question.ts'
 import type { Visit } from './visit.ts'
+import { unconfirmedText } from '../views/run/unconfirmed.ts'
 import { listedState } from '../views/run/headline.ts'
 import { type RunLayout, runLayout } from '../views/run/layout.ts'
 
@@ -54,6 +55,7 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
     html`<div role="status">
       ${part('state', [linesHtml(headline), html`<p class="lead"><span class="badge ${state.tone}">${state.word}</span></p>`])}
     </div>`,
+    part('unconfirmed', unconfirmedHtml(visit, run)),
     part('question', questionHtml(visit, run)),
     part('result', [
       result.length > 0 && html`<div class="card">${linesHtml(result)}</div>`,
@@ -144,6 +146,20 @@ function barOf(progress: RunSnapshot['progress'][number]): Content {
   )
 }
 
+/** Offers the unsigned decisions to the worker's owner. */
+const unconfirmedHtml = ({ may }: Visit, run: RunSnapshot): Content =>
+  run.open &&
+  may('decide', chatTargetOf(run)) &&
+  run.status?.unconfirmed?.map(
+    (one) =>
+      html`<form method="post" class="card ask">
+        <p>${unconfirmedText(one)}</p>
+        <div class="actions">
+          <button name="unsigned" value="${one.number}">Confirm this decision</button>
+        </div>
+      </form>`,
+  )
+
 const controls = { pause: 'Pause before the next step', resume: 'Resume' } as const
 
 function controlsOf({ may }: Visit, run: RunSnapshot): Content {
@@ -162,10 +178,16 @@ export async function decideOnRun(visit: Visit, id: string): Promise<SiteRespons
   const { connection, fields, by } = visit
   const run = await readRun(visit, id)
   const { waiting } = run.status?.view ?? {}
+  const back = redirect(consolePage('', 'live', id))
+  const unsigned = fields.text('unsigned')
+  if (unsigned !== undefined) {
+    visit.require('decide', chatTargetOf(run))
+    await confirmDecision(connection, id, run.status, { number: Number(unsigned), by, door: 'console' })
+    return back
+  }
   const decision = [...decisionNames, 'cancel' as const].find((name) => name === fields.text('decision'))
   if (decision === undefined) throw new Rejected('The form does not specify a decision. Nothing was changed.')
   visit.require(waiting?.approval?.request ? 'run' : 'decide', chatTargetOf(run))
-  const back = redirect(consolePage('', 'live', id))
   if (decision === 'cancel') return cancelRun(connection, id, by).then(() => back)
   const isAnswer = decision !== 'pause' && decision !== 'resume'
   if (
@@ -186,6 +208,6 @@ export async function decideOnRun(visit: Visit, id: string): Promise<SiteRespons
     door: 'console',
     ...defined({ comment, typed: decision === 'confirm' ? typed : undefined, value }),
   }
-  await decide(connection, id, decision, argument, { sign: connection.keys?.().key })
+  await decide(connection, id, decision, argument)
   return back
 }

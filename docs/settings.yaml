@@ -25,10 +25,12 @@ groups:
       - none
     QUORATE_POLICY:
       - The [policy](../how-to/permissions.md) file, which controls who can start runs and make decisions.
-      - no restrictions
-    QUORATE_OWNER:
-      - The public key of the only user who can start runs. Set by `--local`.
       - none
+    QUORATE_TRUST:
+      - >-
+        `everyone` acts for every caller, for a Temporal server that your network protects. `owner` acts only for [the
+        owner](../how-to/permissions.md#the-owner) and the policy's signers. The lab sets `lab`.
+      - '`owner`, unless the policy or Temporal identifies callers'
     QUORATE_TASK_QUEUE:
       - The Temporal task queue. Commands and the chat bot also use it; `quorate up` always uses `quorate`.
       - '`quorate`'

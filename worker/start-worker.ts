@@ -30,7 +30,7 @@ import { LockLeases } from './locks/marks.ts'
 import { type OpenRecord, openRecord } from './record/open-record.ts'
 import { keepPolicy, loadPolicy } from './settings/policy.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
-import type { Authority } from './admission/authority.ts'
+import { type Authority, ownersInForce } from './admission/authority.ts'
 import { Gate } from './admission/gate.ts'
 import { Ledger } from './admission/ledger.ts'
 import { loadOwn } from './runbooks/own-actions.ts'
@@ -51,7 +51,11 @@ import { readOwnRecovery } from './record/own-recovery.ts'
 import { recordedRuns } from './record/recorded-runs.ts'
 import type { WorkerParts } from './parts.ts'
 import { keepCheckingSchedules } from './monitoring/missed-schedules.ts'
-import { refuseOldWorkers } from './old-workers.ts'
+import { oldWorkers, otherOwners, refuseWorkers } from './other-workers.ts'
+import { chooseOwners } from './admission/choose-owners.ts'
+import type { Owners } from './admission/owners.ts'
+import { identifiesCallers } from '../dsl/policy/owner.ts'
+import { takesNoCommand } from './start/load.ts'
 
 /** Temporal is unreachable. The message includes the address and what to do next. */
 export class UnreachableError extends Error {
@@ -86,14 +90,18 @@ export async function startWorker(
   })
   const connection = await connect(configuration.temporal)
   try {
-    await refuseOldWorkers(connection, { ...configuration, ...configuration.temporal }, say)
+    const audience = { namespace: configuration.temporal.namespace, taskQueue: configuration.taskQueue }
+    await refuseWorkers(connection, audience, oldWorkers, say)
     const record = await openRecord(configuration, say, watching?.record)
-    return await serve(configuration, { connection, record, policy, say, log, watching }).catch(
-      async (error: unknown) => {
-        await record.close()
-        throw error
-      },
-    )
+    try {
+      const owners = await chooseOwners(configuration, variables, { audience, record, policy, log })
+      const { group } = ownersInForce({ owners }, policy) ?? {}
+      if (group !== undefined) await refuseWorkers(connection, audience, otherOwners(group), say)
+      return await serve(configuration, { connection, record, policy, owners, say, log, watching })
+    } catch (error) {
+      await record.close()
+      throw error
+    }
   } catch (error) {
     await connection.close()
     throw error
@@ -104,6 +112,7 @@ interface Serving {
   readonly connection: NativeConnection
   readonly record: OpenRecord
   readonly policy: Policy | undefined
+  readonly owners: Owners | undefined
   readonly say: (line: string) => void
   readonly log: WorkerLog
   readonly watching: Watching | undefined
@@ -111,7 +120,7 @@ interface Serving {
 
 async function serve(
   configuration: Configuration,
-  { connection, record, policy, say, log, watching }: Serving,
+  { connection, record, policy, owners, say, log, watching }: Serving,
 ) {
   const { temporal, taskQueue, heartbeatTimeoutMs, uiUrl = '', recordUrl, consoleUrl } = configuration
   const { namespace } = temporal
@@ -134,13 +143,15 @@ async function serve(
     : plain
   const inventory = () => environment.inventory()
   const client = new Client({ connection, namespace })
+  const runbooks = [ownRunbooks(), ...configuration.runbooks]
   const authority: Authority = {
     client,
     audience: { namespace, taskQueue },
     ledger: new Ledger(record, configuration.breakGlass !== undefined),
     inventory,
     policy: keepPolicy(configuration.policy, policy),
-    owner: configuration.owner,
+    owners,
+    takesNoCommand: (runbook) => takesNoCommand(runbook, runbooks, actions),
   }
   const gate = new Gate(authority, say)
   const marks = new LockLeases(
@@ -155,7 +166,7 @@ async function serve(
     environment,
     catalogue: actions,
     refuseOutdated,
-    runbooks: [ownRunbooks(), ...configuration.runbooks],
+    runbooks,
     policy: () => loadPolicy(configuration.policy),
     authority,
     gate,
@@ -186,7 +197,11 @@ async function serve(
     connection,
     namespace,
     taskQueue,
-    identity: workerIdentity(process.pid, hostname(), packageVersion(), policy !== undefined),
+    identity: workerIdentity(process.pid, hostname(), packageVersion(), {
+      hasPolicy: policy !== undefined,
+      owner: ownersInForce(authority, policy),
+      trustsEveryone: configuration.trust === 'everyone' && !identifiesCallers(policy),
+    }),
     workflowBundle: { codePath },
     activities: createActivities({
       ...parts,

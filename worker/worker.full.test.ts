@@ -126,7 +126,8 @@ function workerOf(taskQueue: string): Promise<Worker> {
     ledger: new Ledger({ port: unrecorded, archive: unused }, false),
     inventory: unused,
     policy: async () => undefined,
-    owner: undefined,
+    owners: undefined,
+    takesNoCommand: async () => false,
   }
   return workflowBundle().then((bundle) =>
     Worker.create({

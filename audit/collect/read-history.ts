@@ -76,7 +76,7 @@ function requestIn({ workflowExecutionStartedEventAttributes: started }: History
 }
 
 /** Returns the loaded run and the time it was loaded, or undefined if loading failed. */
-function loadedIn(events: readonly HistoryEvent[]) {
+export function loadedIn(events: readonly HistoryEvent[]) {
   const loaders = new Map<string, string>()
   for (const event of events) {
     const name = event.activityTaskScheduledEventAttributes?.activityType?.name ?? ''

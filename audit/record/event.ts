@@ -141,6 +141,7 @@ export interface RunAdmitted {
   readonly rule?: string | undefined
   readonly parent?: string
   readonly adoptedBy?: string
+  readonly unsigned?: 'routine' | 'lab' | undefined
   readonly target: RunTarget
   readonly overrides: readonly string[]
   readonly requirements: readonly Requirement[]

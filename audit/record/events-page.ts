@@ -54,6 +54,7 @@ const admission = {
   rule: 'the rule under `allow` that permits the start',
   parent: 'the key of the fleet or incident that started the run',
   adoptedBy: 'the administrator who adopted a run that was already active',
+  unsigned: 'for a start that no owner or signer has signed: `routine` for a schedule or alert, or `lab`',
   target: 'the `runbook`, `clusters` and `hosts` for which permission was checked',
   overrides: 'the guards that the run is allowed to override',
   requirements: 'the rules under `require` that apply',

@@ -5,7 +5,7 @@ import { StoreError } from './store.ts'
 /** State that all workers must agree on. Notes are append-only, do not belong to a run, and are not sealed. */
 export type Notes = ReturnType<typeof createNotes>
 
-export type NoteTopic = 'inventory' | 'seal-key' | `once/${string}`
+export type NoteTopic = 'inventory' | 'seal-key' | `${'once' | 'owners'}/${string}`
 
 export interface StoredNote {
   /** The note's sequence number within its topic, starting at 1, in the order in which readers see the notes. */

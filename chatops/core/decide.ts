@@ -140,7 +140,7 @@ async function send(caller: Caller, { run, decision, argument }: Decision): Prom
   const signed = { ...argument, by: operator, door: `chat:${platform.name}` }
   try {
     const answer = await decide(withIdentity(connection, account), run.id, decision, signed, {
-      sign: key,
+      keys: { ...connection.keys?.(), key },
       updateId,
     })
     metrics.decided(decision, 'accepted')

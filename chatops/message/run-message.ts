@@ -43,6 +43,7 @@ export function runMessage(run: RunSnapshot): Message {
       stepLines(steps, run),
       open && sight !== undefined && sight.members.length > 0 && text(standingText(sight)),
       layout.situation,
+      layout.unconfirmed,
       layout.isPaused && text('Say "resume" to continue.'),
       // A busy worker comes and goes, and each change would edit the message.
       !run.busy && layout.silence,

@@ -18,6 +18,7 @@ const answer = {
   ask: { value: 'N', help: 'decide only if the run is waiting on question N' },
 }
 const type = { value: 'TEXT', help: 'the text that the run asks you to type' }
+const unsigned = { value: 'N', help: "as the worker's owner, confirm the unsigned decision with this number" }
 const value = { value: 'VALUE', help: 'the answer; if omitted, the default is used' }
 const emergency = {
   help: 'approve as the sole approver, if the policy allows you to; requires --comment and notifies everyone',
@@ -27,7 +28,8 @@ const details = `${runHelp}
 With --ask, the decision applies only to that question, so the command is safe to repeat. Otherwise it applies to the current
 question. The decision is recorded under $QUORATE_BY, or USER@MACHINE by default. \`quorate show\` lists all decisions.
 
-Set QUORATE_KEY=FILE to sign the decision. Some policies require a signature (see \`quorate key\`).
+The command signs as the owner of this machine's worker, if it can read that key. A policy can require a personal
+key instead: set QUORATE_KEY=FILE (see \`quorate key\`).
 
 If the command has to start the servers for a local run, it follows the run like \`quorate watch\` and exits with the same code.`
 
@@ -35,7 +37,11 @@ If the command has to start the servers for a local run, it follows the run like
 export const decisions: readonly Command[] = [
   decision('approve', 'approve a pending request', { ...answer, emergency }),
   decision('reject', 'reject a pending request; the step fails with your comment', answer),
-  decision('confirm', 'confirm that a manual step is done or that a request can start', { ...answer, type }),
+  decision('confirm', 'confirm a manual step, an unsigned start or an unsigned decision', {
+    ...answer,
+    type,
+    decision: unsigned,
+  }),
   decision('answer', 'provide a value a run asks for', { ...answer, value }),
   decision('retry', 'retry the failed step', answer),
   decision('skip', 'continue without the failed step', answer),
@@ -75,9 +81,10 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
       withConnection(invocation, async (connection, stack) => {
         const { positionals, print, environment } = invocation
         const { describeRun, findRun } = await import('../../client/run.ts')
-        const { boundTo, decide } = await import('../../client/decide.ts')
+        const { boundTo, confirmDecision, decide } = await import('../../client/decide.ts')
         const id = await findRun(connection, positionals[0])
         const { status } = await describeRun(connection, id)
+        const held = heldNumber(invocation)
         const { ask: current, ...question } = boundTo(status)
         // The user may not have seen the current question, so a policy can require them to pass its number.
         const seen =
@@ -89,11 +96,24 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
           by: currentUser(environment),
           door: 'cli',
         }
-        const accepted = await decide(connection, id, name, argument, { sign: connection.keys?.().key })
+        const accepted = await (held === undefined
+          ? decide(connection, id, name, argument)
+          : confirmDecision(connection, id, status, { number: held, by: argument.by, door: 'cli' }))
         print({ id, ...accepted }, accepted.message)
         return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
       }),
   }
+}
+
+function heldNumber({ flags }: Invocation): number | undefined {
+  const number = flags.text('decision')
+  if (number === undefined) return undefined
+  if (!/^\d{1,6}$/.test(number))
+    throw invalidValue('--decision', number, 'the number of a decision, as printed by `quorate show`')
+  const other = ['ask', 'step', 'type', 'comment', 'reason'].find((name) => flags.text(name) !== undefined)
+  if (other !== undefined)
+    throw new UsageError(`--decision confirms a decision as it was sent. Omit --${other}.`)
+  return Number(number)
 }
 
 function argumentOf({ flags }: Invocation): UpdateArgument {

@@ -6,6 +6,8 @@ import { suggest } from '../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError, exitCodes } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
+import { seeInventory } from '../files/current-inventory.ts'
+import { inventoryFile } from '../files/inventory-file.ts'
 import { readRules } from '../files/read-rules.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { plainLine } from '../view/terminal.ts'
@@ -84,9 +86,9 @@ Example: quorate policy check ada run ${systemOf().runbooks.backup} --cluster pr
 const adopt: Command = {
   name: 'policy adopt',
   usage: '[RUN ... | --all]',
-  summary: 'admit runs that started before the policy had "allow"',
+  summary: 'admit runs that started before the policy had "allow", or that the audit log has lost',
   details: `Without arguments, lists these runs. Review each with \`quorate show\` first, because its requester was never verified.
-The command writes to the audit log, so run it with a worker's settings.`,
+A run that the audit log has lost must be named by its full ID. The command writes to the audit log, so run it with a worker's settings.`,
   flags: { all: { help: 'adopt all such runs' }, ...recordFlag },
   positionals: { min: 0, max: 1000 },
   run: (invocation) =>
@@ -96,8 +98,9 @@ The command writes to the audit log, so run it with a worker's settings.`,
 }
 
 async function adoptRuns(invocation: Invocation, connection: TemporalConnection, store: Archive) {
-  const { positionals: named, flags, terminal, environment, print } = invocation
-  const { adoptionOf, findUnadmitted } = await import('../open-admissions.ts')
+  const { positionals: named, flags, environment, print } = invocation
+  const { adoptionOf, findUnadmitted, restoreStart } = await import('../open-admissions.ts')
+  for (const id of named) await restoreStart(connection, store, id)
   const open = await findUnadmitted(connection, store)
   const isNamed = (id: string, name: string): boolean => id === name || id.endsWith(`-${name}`)
   const unknown = named.find((name) => !open.some(({ id }) => isNamed(id, name)))
@@ -107,13 +110,10 @@ async function adoptRuns(invocation: Invocation, connection: TemporalConnection,
     )
   const chosen = open.filter(({ id }) => flags.on('all') || named.some((name) => isNamed(id, name)))
   if (chosen.length > 0) {
-    const { inventory } = await readRules(environment, flags)
+    const { inventory } = await seeInventory(inventoryFile(undefined, environment), { environment })
     for (const run of chosen)
       await store.append([await adoptionOf(run, currentUser(environment), connection, store, inventory)])
   }
-  for (const { id, began } of chosen)
-    if (began.policy === undefined)
-      terminal.err(`${id} started without a policy, so it still accepts decisions from anyone.`)
   const rows = open.map((run) => ({ id: run.id, by: run.began.by, adopted: chosen.includes(run) }))
   const lines = rows.map(({ id, by, adopted }) =>
     adopted

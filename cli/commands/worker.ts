@@ -11,7 +11,8 @@ settings, it joins a running \`quorate up\`.
   QUORATE_INVENTORY    the inventory: a file, or a directory of files
   QUORATE_RUNBOOKS     directories with custom runbooks, separated by ":"
   QUORATE_ACTIONS      directories with custom actions, separated by ":"
-  QUORATE_POLICY       the policy file, which controls who can make decisions
+  QUORATE_POLICY       the policy file, which controls who can start runs and make decisions
+  QUORATE_TRUST        "everyone" to act for every caller; by default, only you and the policy's signers count
   QUORATE_STATE        the directory for the audit log
   QUORATE_AUDIT        an alternative location for the audit log
   QUORATE_NOTIFY       the notification channels
@@ -40,6 +41,7 @@ export function workerEnvironment(environment: NodeJS.ProcessEnv, inventory?: st
       QUORATE_TEMPORAL_UI: up.uiUrl,
       QUORATE_RUNBOOKS: up.runbooks,
       QUORATE_ACTIONS: up.actions,
+      QUORATE_TRUST: up.command === 'local' ? undefined : 'lab',
     }),
     ...environment,
     QUORATE_INVENTORY: inventoryFile(inventory, environment),

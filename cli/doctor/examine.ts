@@ -25,6 +25,7 @@ import {
   findingsOf,
   seeMessageRemedy,
 } from './finding.ts'
+import { checkCallers, checkTrust } from './callers.ts'
 import { checkHosts } from './hosts.ts'
 import { checkKeys } from './keys.ts'
 import { checkNotifications } from './notices.ts'
@@ -91,6 +92,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
         ])
         for (const text of blockedRules(await loadAlertRules(configuration.alerts), rules.policy))
           findings.push(findingsOf('policy').problem(text, 'Change the alert rule or the policy.'))
+        findings.push(...checkTrust({ ...configuration, ...rules }))
         return checkPolicy(rules.policy, rules.inventory, {
           hasAlerts: configuration.alerts !== undefined,
           runbooks: runbooks.map(({ name }) => name),
@@ -103,8 +105,10 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       if (usable) await add('workers', () => checkWorkers(usable))
       if (usable) await add('schedules', () => checkSchedules(usable))
       await add('record', () => checkAuditLog(configuration, usable))
-      if (usable && rules)
+      if (usable && rules) {
+        await add('policy', () => checkCallers({ ...configuration, ...rules }, usable, environment))
         await add('policy', () => checkStarts(rules.policy, rules.inventory, usable, environment))
+      }
       return true
     }
     const withServers = async (): Promise<void> => {

@@ -25,8 +25,6 @@ export function checkPolicy(
   inventory: Inventory,
   { hasAlerts, runbooks }: { readonly hasAlerts: boolean; readonly runbooks: readonly string[] },
 ): readonly DoctorFinding[] {
-  const starter =
-    'Run `quorate policy init` to generate a policy that prevents this (see docs/how-to/permissions.md).'
   const clusters = continuousClusters(Object.values(inventory.clusters))
   const stopped = (subject: Subject, runbook: string, names: readonly string[]) =>
     names.filter((name) => {
@@ -43,14 +41,8 @@ export function checkPolicy(
   )
   const isSigned = policy?.unsigned === 'refuse'
   return [
-    governs(policy)
-      ? ok(
-          `Workers with this policy execute only admitted runs. Rules under "allow": ${policy.allow.length}.`,
-        )
-      : warning(
-          `Anyone with write access to the Temporal namespace can start any runbook on any cluster and act as root on the hosts.`,
-          starter,
-        ),
+    governs(policy) &&
+      ok(`Workers with this policy execute only admitted runs. Rules under "allow": ${policy.allow.length}.`),
     ...unmatchedTerms(policy, inventory, runbooks).map(({ message, permitsMore }) =>
       permitsMore
         ? problem(

@@ -7,9 +7,7 @@ export async function readRules(environment: NodeJS.ProcessEnv, flags?: Flags) {
   const { seeInventory } = await import('./current-inventory.ts')
   const policy = await loadPolicy(flags?.text('policy') ?? setting(environment, 'QUORATE_POLICY'))
   if (policy === undefined)
-    throw new UsageError(
-      'QUORATE_POLICY is not set, so everything is allowed. Generate a policy with `quorate policy init`.',
-    )
+    throw new UsageError('QUORATE_POLICY is not set. Generate a policy with `quorate policy init`.')
   const file = inventoryFile(flags?.text('inventory'), environment)
   const { inventory } = await seeInventory(file, { environment })
   return { policy, inventory }

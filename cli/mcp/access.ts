@@ -1,10 +1,8 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Archive } from '../../audit/record/archive.ts'
 import { visiblePart } from '../../audit/site/site.ts'
 import { type ConsoleParts, Forbidden, readAvailability } from '../../console/visit.ts'
 import { type ChatTarget, chatTargetOf, whyNotInChat } from '../../dsl/policy/chat-policy.ts'
-import { ownRunbooks } from '../../worker/runbooks/runbooks.ts'
+import { isBuiltIn } from '../../worker/runbooks/runbooks.ts'
 import type { Invocation } from '../command.ts'
 import { currentUser, keysOf } from '../identity.ts'
 import { withRecord } from '../record.ts'
@@ -35,7 +33,7 @@ export async function readAccess(invocation: Invocation, files: ConsoleParts['fi
   /** The effects of the steps that run a user's commands or requests. A custom runbook may have any. */
   const commandEffects = (runbook: string): readonly string[] => {
     const program = programs.get(runbook)
-    if (!program || !existsSync(join(ownRunbooks(), `${runbook}.yaml`))) return ['read']
+    if (!program || !isBuiltIn(runbook)) return ['read']
     return Object.values(program.actions).flatMap(({ name, effect }) =>
       catalogue.get(name)?.typedByStep ? effect : [],
     )

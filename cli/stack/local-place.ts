@@ -13,7 +13,7 @@ import { isDraft, makeDirectory, replaceFile } from '../../disk/durable.ts'
  * logs, the directory contains:
  *
  *   inventory   the path of the inventory
- *   owner.pem   the key that signs this user's start requests
+ *   owner.pem   the key that signs this user's start requests and decisions
  *   runs/ID     one note per run: the request digest while the run may be active, empty once it has finished
  */
 

@@ -154,11 +154,8 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
     if (works) {
       // Short-lived servers skip continuous backup. It would only start a new backup chain and take the lock for the
       // initial snapshot.
-      // Temporal's dev server has no authentication, so the worker only admits start requests signed by this user.
-      const brief =
-        purpose === 'keeps'
-          ? {}
-          : { QUORATE_CONTINUOUS_BACKUP: 'off', QUORATE_OWNER: ownerKey(local).publicKey }
+      // They act only for their owner, even if the settings are those of a team whose network protects Temporal.
+      const brief = purpose === 'keeps' ? {} : { QUORATE_CONTINUOUS_BACKUP: 'off', QUORATE_TRUST: 'owner' }
       const options = { inventory, environment: { ...environment, ...brief }, signal, owner: ownerKey(local) }
       up = { ...up, consoleLogin: await servers.startWorker(options) }
       // Keep the token out of logs.

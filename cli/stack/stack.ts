@@ -60,7 +60,7 @@ export async function startStack(options: StackOptions) {
     const servers = await starting
     if (later) offerBinaries(dirname(lab.inventory), [programs, later])
     // The lab stops together with its worker, so there is no need to wait for a member to come back.
-    const settings = { QUORATE_STOP_WAIT: '0s', ...environment }
+    const settings = { QUORATE_STOP_WAIT: '0s', QUORATE_TRUST: 'lab', ...environment }
     const consoleLogin = await servers.startWorker({
       inventory: lab.inventory,
       environment: settings,

@@ -108,6 +108,7 @@ function launch(options: WorkerOptions, onEnd: (how: string) => void): ChildProc
     env: {
       ...onlyServer(environment, address),
       QUORATE_INVENTORY: inventory,
+      QUORATE_HOME: directory,
       QUORATE_STATE: directory,
       ...markEnvironment(mark),
     },

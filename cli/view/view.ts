@@ -81,8 +81,12 @@ export const reachLines = ({ status }: RunSnapshot, options: ViewOptions): reado
   status?.reach ? styledLines(reachText(status.reach), 'dim', options) : []
 
 /** Formats a run's status notes, such as a pause or a warning. A warning is also shown in the final result. */
-function situationView({ id }: RunSnapshot, { situation, isPaused }: RunLayout, options: ViewOptions) {
-  const lines = writeLines(situation, options)
+function situationView(
+  { id }: RunSnapshot,
+  { situation, unconfirmed, isPaused }: RunLayout,
+  options: ViewOptions,
+) {
+  const lines = writeLines([...situation, ...unconfirmed], options)
   return lines.length === 0 ? [] : ['', ...lines, ...(isPaused ? [`  quorate resume ${shortId(id)}`] : [])]
 }
 

@@ -89,7 +89,7 @@ export const policySchema = z.strictObject({
   unsigned: z
     .enum(['refuse', 'accept'])
     .describe(
-      'How to treat unsigned decisions. If `allow` is set, this also applies to unsigned start requests. Default: `refuse` if there are signers, otherwise `accept`.',
+      'How to treat unsigned decisions. If `allow` is set, this also applies to unsigned start requests. Default: `refuse` if there are signers. Otherwise they wait for the worker’s owner.',
     )
     .optional(),
   requesterApproves: z
@@ -102,7 +102,7 @@ export const policySchema = z.strictObject({
     .array(grantSchema)
     .max(1000)
     .describe(
-      'Permissions for all channels. If omitted, anyone who can connect to Temporal can start any run.',
+      'Permissions for all channels. If omitted, the worker’s owner and the signers can start any run.',
     )
     .optional(),
   require: z

@@ -43,7 +43,8 @@ export interface SignedDecision {
 
 export function decisionStatement({ run, decision, update, argument }: SignedDecision): SignedStatement {
   const fields = Object.entries(argument).filter(
-    ([name, value]) => name !== 'signature' && value !== undefined && value !== null && value !== '',
+    ([name, value]) =>
+      !['signature', 'owner'].includes(name) && value !== undefined && value !== null && value !== '',
   )
   const signed = { run: { id: run.id, key: run.key }, decision, update, argument: Object.fromEntries(fields) }
   return { format: 'quorate-decision/1', ...signed }
@@ -109,7 +110,7 @@ export function alertStatement(
 export interface StartProof {
   /** A signature from one of the policy's signers. */
   readonly signature?: Signature | undefined
-  /** A signature from the owner of the `--local` servers. */
+  /** A signature from the owner of a worker. */
   readonly owner?: Signature | undefined
   /** Set if a worker started the run and recorded that in the audit database. */
   readonly ticket?: true | undefined

@@ -1,9 +1,28 @@
-/**
- * Builds a worker's Temporal identity from the SDK's default, a marker if the worker has a policy, and the Quorate
- * version.
- */
-export const workerIdentity = (pid: number, machine: string, version: string, withPolicy: boolean): string =>
-  `${pid}@${machine}${withPolicy ? ' (policy)' : ''} quorate/${version}`
+/** What a worker tells others about itself. */
+export interface WorkerTraits {
+  readonly hasPolicy: boolean
+  /** Set if it acts only for its owner. Workers that share an audit log have the same group, if they could read it. */
+  readonly owner?: { readonly group: string | undefined } | undefined
+  readonly trustsEveryone?: boolean
+}
+
+/** Builds a worker's Temporal identity from the SDK's default, its traits and the Quorate version. */
+export const workerIdentity = (pid: number, machine: string, version: string, traits: WorkerTraits): string =>
+  [
+    `${pid}@${machine}`,
+    traits.owner && (traits.owner.group === undefined ? '(owner)' : `(owner ${traits.owner.group})`),
+    traits.trustsEveryone && '(trusts everyone)',
+    traits.hasPolicy && '(policy)',
+    `quorate/${version}`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+
+export const hasOwner = (identity: string): boolean => identity.includes(' (owner')
+
+export const ownerGroupOf = (identity: string): string | undefined => / \(owner (\w+)\)/.exec(identity)?.[1]
+
+export const trustsEveryone = (identity: string): boolean => identity.includes(' (trusts everyone)')
 
 export const hasPolicy = (identity: string): boolean => identity.includes(' (policy) quorate/')
 

@@ -1,4 +1,5 @@
 import { ApplicationFailure, WorkflowFailedError } from '@temporalio/client'
+import { decide as send } from '../../client/decide.ts'
 import type { StepView, Waiting } from '../../workflows/contract/ports.ts'
 import { growingHistory } from '../support/growing.ts'
 import { patienceMs, until } from '../support/until.ts'
@@ -35,9 +36,11 @@ export async function waitingOf(run: Started, timeoutMs = patienceMs): Promise<W
 
 /** Waits until a run asks for an approval, approves it, and returns the question. */
 export async function approve(run: Started): Promise<string> {
-  const { approval, failure } = await waitingOf(run)
+  const { approval, failure, ask } = await waitingOf(run)
   if (approval === undefined) throw new Error(`The run waits, but not for an approval: ${failure.message}`)
-  await run.handle.executeUpdate('approve', { args: [{ by: 'ada', comment: 'go on' }] })
+  const argument = { by: 'ada', comment: 'go on', ...(ask !== undefined && { ask }) }
+  if (run.asOwner) await send(run.asOwner, run.id, 'approve', argument)
+  else await run.handle.executeUpdate('approve', { args: [argument] })
   return approval.message
 }
 

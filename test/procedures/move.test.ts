@@ -24,7 +24,7 @@ const kills = steps
 describe('a move of the leader while a client writes, with kill -9 of the worker', () => {
   let world: World
   beforeAll(async () => {
-    world = await startWorld()
+    world = await startWorld({ owned: true })
   })
   afterAll(() => world?.close())
 

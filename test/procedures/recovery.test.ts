@@ -19,7 +19,7 @@ import { approve, waitingOf } from '../hosts/decisions.ts'
 describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (version) => {
   let world: World
   beforeAll(async () => {
-    world = await startWorld({ version })
+    world = await startWorld({ version, owned: true })
   })
   afterAll(() => world?.close())
 

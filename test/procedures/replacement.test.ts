@@ -16,7 +16,7 @@ const replace = (inputs: Inputs) =>
 
 describe.each<[EtcdMinor]>([['3.6']])('etcd %s', (version) => {
   beforeAll(async () => {
-    world = await startWorld({ version, spares: inCampaign ? 2 : 1 })
+    world = await startWorld({ owned: true, version, spares: inCampaign ? 2 : 1 })
   })
   afterAll(() => world?.close())
 

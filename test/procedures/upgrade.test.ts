@@ -9,7 +9,7 @@ import { startRun, startWorld, type World } from '../support/world.ts'
 let world: World
 let version: string
 beforeAll(async () => {
-  world = await startWorld({ version: '3.5' })
+  world = await startWorld({ version: '3.5', owned: true })
   version = await offerVersion(world, '3.6')
 })
 afterAll(() => world?.close())

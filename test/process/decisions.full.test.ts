@@ -383,7 +383,8 @@ test('a run whose policy has signers accepts only signed decisions', async () =>
   expect((await command(borrowed, ['approve', id])).err).toMatch(/"grace" can sign for grace, not for linus/)
 
   const sign = openSigningKey(keyOf('ada'), 'ada')
-  const send = () => decide(world.connection, id, 'pause', { by: 'ada' }, { sign, updateId: 'once' })
+  const send = () =>
+    decide(world.connection, id, 'pause', { by: 'ada' }, { keys: { key: sign }, updateId: 'once' })
   const paused = await send()
   const { run } = await statusOf(id)
   const argument = { by: 'ada' }

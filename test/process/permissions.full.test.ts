@@ -129,7 +129,7 @@ async function answer(
 ) {
   await waitingOf(run)
   const argument = { ...boundTo(await statusOf(run)), by, ...more }
-  return decide(world.connection, run.id, decision, argument, { sign: as(signer).keys?.().key })
+  return decide(world.connection, run.id, decision, argument, { keys: as(signer).keys?.() })
 }
 
 const quorate = (by: string, ...words: readonly string[]) =>

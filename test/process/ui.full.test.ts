@@ -28,10 +28,11 @@ withBrowser('the Temporal UI as the only client', () => {
     // The worker does not know the address of the UI.
     const settings = {
       QUORATE_POLICY: policy,
+      QUORATE_TRUST: 'lab',
       QUORATE_TEMPORAL_UI: '',
       QUORATE_AUDIT_URL: 'http://127.0.0.1:8234',
     }
-    world = await startWorld({ settings })
+    world = await startWorld({ settings, owned: true })
     browser = await launchBrowser()
     page = await openPage(browser, 1100)
     page.context().setDefaultTimeout(60_000)

@@ -13,7 +13,7 @@ export interface ImportRule {
 
 export const rules: Readonly<Record<string, ImportRule>> = {
   dsl: { directories: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js', 're2js'] },
-  disk: { directories: ['dsl'], packages: ['node:crypto', 'node:fs', 'node:path'] },
+  disk: { directories: ['dsl'], packages: ['node:crypto', 'node:fs', 'node:os', 'node:path'] },
   views: {
     directories: ['dsl'],
     packages: ['zod'],
@@ -44,7 +44,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
       'workflows/contract/plan.ts',
     ],
   },
-  worker: { directories: ['activities', 'audit', 'disk', 'dsl', 'views', 'workflows'] },
+  worker: { directories: ['activities', 'audit', 'client', 'disk', 'dsl', 'views', 'workflows'] },
   client: {
     directories: ['disk', 'dsl', 'views'],
     typesOf: [

@@ -5,7 +5,9 @@ import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, WorkflowFailedError, type WorkflowHandle } from '@temporalio/client'
 import { parse } from 'yaml'
-import { type TemporalConnection, openConnection } from '../../client/connection.ts'
+import { type TemporalConnection, openConnection, proofOf } from '../../client/connection.ts'
+import { findOwnerKey } from '../../client/owner-key.ts'
+import type { Json } from '../../dsl/util/json.ts'
 import { bracketed } from '../../dsl/util/address.ts'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { endWithParent } from '../../lab/end-with-parent.ts'
@@ -38,6 +40,8 @@ export type Inputs = Readonly<Record<string, unknown>>
 export interface Started {
   readonly id: string
   readonly handle: WorkflowHandle
+  /** Set if the connection signs as the worker's owner. */
+  readonly asOwner?: TemporalConnection
   status(): Promise<RunStatus>
   result(): Promise<RunResult>
 }
@@ -49,6 +53,8 @@ export interface WorldOptions {
   /** The names of additional clusters with one member each. */
   readonly singles?: readonly string[]
   readonly worker?: OtherVersion
+  /** Keeps the worker's default of acting only for its owner. `connection`, `startRun` and `approve` sign as that owner. */
+  readonly owned?: boolean
   /** Bytes that are written into the database at the start, so that a copy takes longer. */
   readonly ballastBytes?: number
   /** Additional environment variables for etcd. */
@@ -89,13 +95,17 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
       QUORATE_INVENTORY: lab.inventory,
       QUORATE_STATE: join(directory, 'state'),
       QUORATE_HEARTBEAT_TIMEOUT: '2s',
+      ...(options.owned && { QUORATE_TRUST: '', QUORATE_HOME: join(directory, 'home') }),
       QUORATE_TEMPORAL_UI: temporal.uiUrl,
       ...settings,
     }
     const worker = workerProcess(environment, directory, options.worker)
     await worker.start()
     closers.push(() => worker.stop())
-    const connection = await openConnection({ environment: { ...process.env, ...environment } })
+    const connection = await openConnection({
+      environment: { ...process.env, ...environment },
+      ...(options.owned && { keys: () => ({ owner: findOwnerKey(environment) }) }),
+    })
     closers.push(() => connection.close())
     const endpoints = lab.hosts.map(({ address, clientPort }) => `${address}:${clientPort}`)
     if (ballastBytes > 0) await putBallast({ endpoints }, ballastBytes)
@@ -120,9 +130,12 @@ export async function startRun(
     workflowId: id,
     taskQueue: 'quorate',
     args: [inputs],
-    memo: { ...memo },
+    memo: {
+      ...proofOf(connection, { id, kind: 'run', runbook, inputs: inputs as Json, by: memo.by ?? '' }),
+      ...memo,
+    },
   })
-  return runWithId(connection, id)
+  return { ...runWithId(connection, id), ...(connection.keys?.().owner && { asOwner: connection }) }
 }
 
 /** Returns a run that was started before, by this process or another. */
@@ -198,7 +211,8 @@ export const workerProcess = (
     node,
     command: [join(checkout, 'dist/service/main.js')],
     // The lab stops together with its worker, so there is no need to wait for a member that a test left down.
-    environment: { QUORATE_STOP_WAIT: '0s', ...environment },
+    // Unless a world is `owned`, its tests start and answer runs with Temporal's own client.
+    environment: { QUORATE_STOP_WAIT: '0s', QUORATE_TRUST: 'everyone', ...environment },
     logFile: join(directory, 'worker.log'),
     ready: /ready|listening|polling/i,
   })

@@ -4,6 +4,7 @@ import { countOf } from '../../dsl/util/text.ts'
 import type { RunPhase, StepView } from '../../workflows/contract/ports.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
 import { headlineLines } from './headline.ts'
+import { unconfirmedLines } from './unconfirmed.ts'
 import { linesOf, toned } from './lines.ts'
 import { isFinalPhase, phaseAppearances, reachText, situationLines, stateWords, withCluster } from './run.ts'
 
@@ -15,7 +16,8 @@ export interface ShownRun extends Partial<Person>, Partial<Record<'runbook' | 'c
   readonly busy?: true
   /** Absent while no worker is responding. */
   readonly status?: Parameters<typeof situationLines>[0] &
-    Pick<RunStatus, 'title' | 'view'> & { readonly reach?: RunStatus['reach'] }
+    Pick<RunStatus, 'title' | 'view'> &
+    Partial<Pick<RunStatus, 'run' | 'unconfirmed'>> & { readonly reach?: RunStatus['reach'] }
   readonly ending?: {
     readonly phase: RunPhase
     readonly result?: Pick<RunStatus['view'], 'overrides' | 'warnings'>
@@ -38,6 +40,7 @@ export function runLayout(run: ShownRun & Parameters<typeof headlineLines>[0]) {
     requester: by ? identityText({ ...run, by }) : '',
     reach: status?.reach ? reachText(status.reach) : '',
     situation: situationLines(status ?? ended, open),
+    unconfirmed: open && status ? unconfirmedLines(status) : [],
     silence: linesOf(
       run.busy && toned('warn', 'The run is still in progress, but its worker is too busy to report steps.'),
       lacksWorker(run) &&

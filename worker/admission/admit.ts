@@ -6,12 +6,13 @@ import { whyNotUnattended } from '../../dsl/alerts/unattended.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { requirementsFor, type RunTarget } from '../../dsl/policy/permit.ts'
 import { unanswerableByRules } from '../../dsl/policy/policy-fits.ts'
-import { governs } from '../../dsl/policy/policy.ts'
+import { ownerStep } from '../../dsl/policy/owner.ts'
+import { routineRunbooks } from '../../dsl/systems.ts'
 import type { Ability } from '../../dsl/policy/rules.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { isJsonMap, type Json } from '../../dsl/util/json.ts'
 import type { LoadedRun, LoadRequest } from '../../workflows/contract/run-api.ts'
-import { admitsRuns, type Authority, requirePermission } from './authority.ts'
+import { admitsRuns, type Authority, isOpenInLab, ownersInForce, requirePermission } from './authority.ts'
 import type { Starter } from './identify.ts'
 
 interface Admitting {
@@ -40,10 +41,14 @@ export async function admit(parts: Admitting, candidate: Applicant): Promise<Adm
   const { loaded, target, inventory } = candidate
   const { policy, isRequest } = candidate.starter
   const requirements = policy ? requirementsFor(policy, target, inventory) : []
+  const needsOwner =
+    ownersInForce(parts.authority, policy) !== undefined &&
+    !(await isOpenInLab(parts.authority, target.runbook))
   const checked: LoadedRun = {
     ...loaded,
     ...(policy && { requirements }),
-    ...(governs(policy) && { target }),
+    ...(admitsRuns(parts.authority, policy) && { target }),
+    ...(needsOwner && { needsOwner }),
   }
   const admission = admitsRuns(parts.authority, policy)
     ? await admitStart(parts, candidate, checked)
@@ -110,7 +115,7 @@ export const abilitiesToStart = (
 
 type Origin = Pick<
   RunAdmitted,
-  'by' | 'signer' | 'roles' | 'standing' | 'creator' | 'claimedBy' | 'rule' | 'parent'
+  'by' | 'signer' | 'roles' | 'standing' | 'creator' | 'claimedBy' | 'rule' | 'parent' | 'unsigned'
 > & {
   readonly approval?: DecisionChecked
 }
@@ -118,8 +123,9 @@ type Origin = Pick<
 /** Checks permission to start the run. For a schedule, the policy must allow both scheduled starts and its creator. */
 function permitted(
   { starter: { policy, kind, overrides, isRequest }, target, inventory }: Applicant,
-  { by, signer, roles, standing, person }: Pick<Starter, 'by' | 'signer' | 'roles' | 'standing' | 'person'>,
+  starter: Pick<Starter, 'by' | 'signer' | 'roles' | 'standing' | 'person' | 'unsigned'>,
 ): Origin {
+  const { by, signer, roles, standing, person, unsigned } = starter
   if (isRequest) return { by }
   const subjects = [
     ...(standing ? [{ standing }] : []),
@@ -128,29 +134,27 @@ function permitted(
   const [rule] = subjects.map((subject) =>
     requirePermission(policy, subject, abilitiesToStart(kind, overrides), target, inventory),
   )
-  return { by, signer, roles, standing, rule, ...(standing === 'schedule' && { creator: person }) }
+  return { by, signer, roles, standing, rule, unsigned, ...(standing === 'schedule' && { creator: person }) }
 }
 
 /**
  * Admits a child run. A fleet starts its runbook once per cluster. An incident creates plans and starts approved runs.
  */
-async function inherited(
-  { authority: { ledger }, catalogue }: Admitting,
-  candidate: Applicant,
-): Promise<Origin> {
+async function inherited({ authority, catalogue }: Admitting, candidate: Applicant): Promise<Origin> {
+  const { ledger } = authority
   const { starter, loaded, given, run, target } = candidate
   const { key: parent = '', began, admitted, decisions = [] } = starter.parent ?? {}
   const { cluster, ...inputs } = isJsonMap(given) ? given : {}
   const refusal = new InputError(`The ${admitted?.kind} that started this run is not authorized to start it.`)
   if (!admitted || starter.overrides.length > 0) throw refusal
-  const { by, signer, roles, standing, creator, claimedBy, rule } = admitted
+  const { by, signer, roles, standing, creator, claimedBy, rule, unsigned } = admitted
   if (admitted.kind === 'fleet') {
     const isSame =
       loaded.hash === began?.hash && (admitted.digest ?? digestOfInputs(began)) === digestOfInputs({ inputs })
     const isOwn =
       starter.kind === 'run' && isSame && admitted.target.clusters.some((name) => name === cluster)
     if (!isOwn || !(await ledger.claim({ parent, cluster }, run.key))) throw refusal
-    return { by, signer, roles, standing, creator, claimedBy, rule, parent }
+    return { by, signer, roles, standing, creator, claimedBy, rule, parent, unsigned }
   }
   if (!target.clusters.every((name) => admitted.target.clusters.includes(name))) throw refusal
   const starts = digestOf({ runbook: target.runbook, inputs: given })
@@ -163,7 +167,12 @@ async function inherited(
     }
   const needsPerson = starter.kind === 'run' ? whyNotUnattended(loaded.program, catalogue) : undefined
   if (needsPerson !== undefined) throw new InputError(needsPerson)
-  return { ...permitted(candidate, { by, signer, standing: 'alert' }), parent }
+  const isHarmless = starter.kind === 'plan' || unsigned === 'lab' || routineRunbooks.includes(target.runbook)
+  if (unsigned && !(isHarmless && (await authority.takesNoCommand(target.runbook))))
+    throw new InputError(
+      `The alert is not signed, so it cannot use ${target.runbook} by itself. ${ownerStep}`,
+    )
+  return { ...permitted(candidate, { by, signer, standing: 'alert', unsigned }), parent }
 }
 
 export function admissionEvent(

@@ -6,16 +6,19 @@ import { canonicalName, isAmong } from '../../dsl/policy/person.ts'
 import { governs, type Policy } from '../../dsl/policy/policy.ts'
 import { covers, type Harm, harmText } from '../../dsl/program/harm.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
-import { mapValues, own } from '../../dsl/util/json.ts'
+import { defined, mapValues, own } from '../../dsl/util/json.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { Covered } from '../../workflows/contract/ports.ts'
 import type { DecisionCheck, DecisionVerdict } from '../../workflows/contract/run-api.ts'
 import { coveredBy, withRequirements } from '../../workflows/decisions/requirements.ts'
-import { checkSignature } from '../../workflows/decisions/signature.ts'
+import { ownerSigner, ownerStep, ownerVouches } from '../../dsl/policy/owner.ts'
+import { decisionStatement } from '../../dsl/policy/signed.ts'
+import type { Owners } from './owners.ts'
+import { checkSignature, whyNotFresh } from '../../workflows/decisions/signature.ts'
 import { authorOf } from '../../workflows/decisions/update-argument.ts'
 import { whyNotAllowed, whyNotInAdvance, othersOf } from '../../workflows/decisions/who-may.ts'
 import { abilitiesToStart, admissionEvent, checkedEvent } from './admit.ts'
-import { type Authority, findEntry, requirePermission } from './authority.ts'
+import { type Authority, findEntry, isOpenInLab, ownersInForce, requirePermission } from './authority.ts'
 import { currentExecution } from './execution.ts'
 import type { LedgerEntry } from './ledger.ts'
 import { outageIn } from '../../dsl/util/outage.ts'
@@ -28,9 +31,16 @@ export async function checkDecision(
   tellEverybody: (request: NotifyRequest) => Promise<unknown>,
 ): Promise<DecisionVerdict> {
   const current = await authority.policy()
-  if (current === undefined) return {}
   const { run, decision, update, argument, step = '', approval } = check
-  const policy = governs(current) ? current : withCurrentPeople(check.policy, current)
+  // An approval in advance belongs to the start, which has been admitted.
+  const owners = update === '' ? undefined : ownersInForce(authority, current)
+  const sender = owners && (await findSender(authority, owners, current, check))
+  if (sender === 'unknown') return { needsOwner: true, why: `It has no valid signature. ${ownerStep}` }
+  const policy = governs(current)
+    ? current
+    : check.policy && current
+      ? withCurrentPeople(check.policy, current)
+      : noPolicy
   const signature =
     update === '' ? undefined : checkSignature({ run, decision, update, argument, policy, nowMs: Date.now() })
   if (signature?.ok === false) {
@@ -41,20 +51,23 @@ export async function checkDecision(
   }
   const { comment, by: name } = authorOf(argument)
   const by = canonicalName(name, policy.aliases)
-  const signer = signature?.signer
-  const roles = signer === undefined ? undefined : argument.signature?.roles
+  const signer = signature?.signer ?? (ownerVouches(policy) ? sender?.signer : undefined)
+  const roles = signature?.signer === undefined ? undefined : argument.signature?.roles
   const emergency = argument.emergency && { signer }
   const terms = approval?.by || approval?.required || approval?.request ? approval : undefined
   // A pre-approval uses the roles from the admission, which is checked below.
   const isByAdmission = update === '' && governs(policy) && policy.groups !== undefined
   const asked = { decision, by, signer, roles, policy, requester: '', approval: terms, emergency }
-  const people = policy.signers ? current : policy
-  const why = isByAdmission
-    ? undefined
-    : (whyNotAllowed(asked) ?? whyNotAnother(people, { by, signer }, emergency ? [] : (check.others ?? [])))
+  const people = policy.signers && current ? current : policy
+  const why =
+    isByAdmission || policy === noPolicy
+      ? undefined
+      : (whyNotAllowed(asked) ?? whyNotAnother(people, { by, signer }, emergency ? [] : (check.others ?? [])))
   if (why !== undefined) return { why }
   try {
-    if (governs(policy)) await recordDecision(authority, policy, check, { by, signer, roles })
+    // Without rules, only a decision that starts a run is stored, so that the others outlast an outage of the audit log.
+    const isStart = update !== '' && authority.owners && (approval?.request ?? approval?.starts)
+    if (governs(policy) || isStart) await recordDecision(authority, policy, check, { by, signer, roles })
   } catch (error) {
     if (error instanceof InputError && !outageIn(error)) return { why: error.message }
     throw error
@@ -62,7 +75,28 @@ export async function checkDecision(
   const subject = approval?.harm ? harmText(approval.harm) : `the step ${step}`
   const text = `EMERGENCY ACCESS: ${by} approved ${subject} alone in run ${run.id}. Reason: ${comment}`
   if (emergency) await tellEverybody({ run, step, text, name: `emergency/${update}` })
-  return {}
+  return defined({ signer })
+}
+
+const noPolicy: Policy = { roles: {}, decisions: {} }
+
+/** Checks that an owner or one of the policy's signers has signed a decision, or that the lab needs neither. */
+async function findSender(
+  authority: Authority,
+  owners: Owners,
+  policy: Policy | undefined,
+  check: DecisionCheck,
+): Promise<{ readonly signer?: string } | 'unknown'> {
+  const { owner } = check.argument
+  const signed = checkSignature({ ...check, policy, nowMs: Date.now() })
+  if (signed.ok && signed.signer !== undefined) return { signer: signed.signer }
+  const isFresh = owner && whyNotFresh('decision', owner, Date.now()) === undefined
+  if (isFresh && (await owners.haveSigned(decisionStatement(check), owner))) return { signer: ownerSigner }
+  if (owners.trust !== 'lab') return 'unknown'
+  const { admitted, requested } = (await findEntry(authority, currentExecution())) ?? {}
+  const { runbook = '' } = (admitted ?? requested)?.target ?? {}
+  const { runbook: started = runbook } = check.approval?.starts ?? {}
+  return (await isOpenInLab(authority, runbook)) && (await isOpenInLab(authority, started)) ? {} : 'unknown'
 }
 
 /** Returns the run's original policy, updated with the users and keys from the current policy. */
@@ -90,7 +124,12 @@ async function recordDecision(
     )
   const covered: Covered = (['approve', 'confirm'].includes(decision) && coveredBy(approval)) || {}
   const isBound = canonicalText(argument.covers ?? {}) === canonicalText(covered) && argument.step === step
-  if (person.signer !== undefined && Object.keys(covered).length > 0 && !isBound && !admission.adoptedBy)
+  if (
+    (person.signer ?? argument.owner) !== undefined &&
+    Object.keys(covered).length > 0 &&
+    !isBound &&
+    !admission.adoptedBy
+  )
     throw new InputError(
       `A signed "${decision}" must include the "step" and "covers" fields from the run's status. Upgrade the client.`,
     )

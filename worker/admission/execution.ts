@@ -35,6 +35,9 @@ export async function readStart(client: Client, execution: WorkflowExecution) {
     atMs: Number(first.eventTime?.seconds ?? 0) * 1000,
     /** The client's self-reported identity. */
     identity: started.identity ?? '',
+    type: started.workflowType?.name ?? '',
+    /** True if a schedule started it: https://docs.temporal.io/search-attribute#default-search-attribute. */
+    isScheduled: started.searchAttributes?.indexedFields?.['TemporalScheduledById'] !== undefined,
     /** The run ID of the first execution. */
     key: started.firstExecutionRunId ?? '',
     parent: workflowId && runId ? { workflowId, runId } : undefined,
@@ -49,14 +52,14 @@ const notFound = 5
 /** `CONTINUE_AS_NEW_INITIATOR_RETRY` and `CONTINUE_AS_NEW_INITIATOR_CRON_SCHEDULE`. */
 const repetitions: ReadonlySet<number> = new Set([2, 3])
 
-/** Returns the key of an execution's run, or undefined if it stems from a reset, a retry or a cron repeat. */
-export async function findRunKey(
+/** Returns an execution's first event, or undefined if its run stems from a reset, a retry or a cron repeat. */
+export async function findRunStart(
   client: Client,
   { workflowId, runId }: WorkflowExecution,
-): Promise<string | undefined> {
+): Promise<ExecutionStart | undefined> {
   const own = runId === '' ? undefined : await readStart(client, { workflowId, runId })
   // The server deletes old executions of a long run, so the chain may end early.
   let start = own
   while (start?.former && !start.repeats) start = await readStart(client, { workflowId, runId: start.former })
-  return start?.repeats ? undefined : own?.key
+  return start?.repeats ? undefined : own
 }

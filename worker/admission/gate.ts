@@ -7,6 +7,7 @@ import { permit, targetOf } from '../../dsl/policy/permit.ts'
 import { governs } from '../../dsl/policy/policy.ts'
 import { isAtLeast } from '../../dsl/program/harm.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
 import type { PreviewRequest } from '../../workflows/contract/plan.ts'
@@ -21,13 +22,15 @@ import { Recent } from './ledger.ts'
 import { findCallSite } from './steps.ts'
 import { systemOf, systems } from '../../dsl/systems.ts'
 import { own } from '../../dsl/util/json.ts'
+import { ownerStep } from '../../dsl/policy/owner.ts'
+import { whyOutsideBackups } from './confinement.ts'
 import { whyNotRead } from './reads.ts'
 import type { NamingAction } from '../start/named-inputs.ts'
 
 interface AdmittedRun {
   readonly key: string
   readonly began: RunBegan
-  /** Missing for a `--local` run that started under `quorate up`, or for a run that predates admissions. */
+  /** Missing for a run that began under a worker that trusted every caller. */
   readonly admitted: RunAdmitted | undefined
 }
 
@@ -69,6 +72,7 @@ export class Gate {
     }
     this.#require(admitted?.kind !== 'plan' || effect === 'read', 'a plan cannot make changes')
     const { isRepair } = await this.#site(run, name, request)
+    await this.#requireRoutine(run, request)
     const { ledger, policy: readPolicy, inventory } = this.#authority
     const policy = await readPolicy()
     if (!governs(policy) || !admitted || admitted.adoptedBy !== undefined) return {}
@@ -97,6 +101,7 @@ export class Gate {
     if (run === undefined) return
     this.#require((run.admitted?.kind ?? 'plan') === 'plan', 'only a plan can preview actions')
     await this.#site(run, action, request, unknown)
+    await this.#requireRoutine(run, request)
     if (spec) await this.#requireReadable(run, spec, request)
   }
 
@@ -120,6 +125,12 @@ export class Gate {
       writer === undefined || (writer === run.key && (run.admitted?.kind ?? 'run') === 'run'),
       'it is only allowed to read',
     )
+  }
+
+  /** Checks the planning of suggested commands, whose runbooks and inputs the workflow chooses. */
+  async commands({ cluster = '', key }: RunIdentity): Promise<void> {
+    await this.clusters([cluster], key)
+    this.#require((await this.#run())?.admitted?.unsigned !== 'routine', 'its run is not signed')
   }
 
   /** Checks an activity that reads or writes a run's part of the audit log. Unconfirmed requests are allowed too. */
@@ -209,8 +220,12 @@ export class Gate {
     const execution = currentExecution()
     const entry = await findEntry(this.#authority, execution)
     const { key = '', began, requested, admitted, hasEnded } = entry ?? {}
-    if (began === undefined || hasEnded || (requested && !admitted))
+    if (hasEnded || (requested && !admitted) || entry === undefined)
       throw this.#refusal('its run was not admitted')
+    if (began === undefined)
+      throw this.#refusal(
+        `its run was not admitted. If the audit log was lost or restored, review the run, adopt it with \`${argvText(['quorate', 'policy', 'adopt', execution.workflowId])}\`, and retry`,
+      )
     if (admitted || !governs(await this.#authority.policy())) return { key, began, admitted }
     // Temporal retries this for a few minutes, so the step does not fail immediately.
     throw this.#refusal(
@@ -237,6 +252,16 @@ export class Gate {
       governs(policy) &&
       whyNotRead(action, request.with, admitted, policy, await this.#authority.inventory())
     if (why) throw this.#refusal(why)
+  }
+
+  /** Confines an unsigned schedule or alert to its clusters and their backups. A plan must also read their data. */
+  async #requireRoutine(run: AdmittedRun, { with: input }: ActionRequest): Promise<void> {
+    const { admitted } = run
+    if (admitted?.unsigned !== 'routine') return
+    this.#requireClusters(run, input['cluster'] === undefined ? [] : [input['cluster']])
+    if (admitted.kind === 'plan') return
+    const why = whyOutsideBackups(input, admitted.target.clusters, await this.#authority.inventory())
+    if (why) throw this.#refusal(`${why}. ${ownerStep}`)
   }
 
   #requireClusters({ admitted }: AdmittedRun, clusters: readonly unknown[]): void {

@@ -18,9 +18,12 @@ import {
 import type { Json } from '../../dsl/program/program.ts'
 import type { IncidentLoadRequest } from '../../workflows/contract/incident.ts'
 import type { LoadRequest } from '../../workflows/contract/run-api.ts'
-import { isSignedWith, signerOf, whyNotFresh, whyNotSigned } from '../../workflows/decisions/signature.ts'
+import { signerOf, whyNotFresh, whyNotSigned } from '../../workflows/decisions/signature.ts'
 import { isSignature } from '../../workflows/decisions/update-argument.ts'
-import { admitsRuns, type Authority, findEntry } from './authority.ts'
+import { asOwner, ownerSigner, ownerStep, ownerVouches } from '../../dsl/policy/owner.ts'
+import { routineRunbooks } from '../../dsl/systems.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { admitsRuns, type Authority, findEntry, isOpenInLab, ownersInForce } from './authority.ts'
 import { currentExecution, type ExecutionStart, readStart } from './execution.ts'
 import type { LedgerEntry } from './ledger.ts'
 import { isDue } from './schedule-times.ts'
@@ -39,8 +42,10 @@ export interface Starter {
   readonly standing?: StandingStart
   readonly person?: string
   readonly overrides: readonly string[]
-  /** Set if the policy requires a verified identity and the start has none, so a user must confirm it. */
+  /** Set if the worker requires a verified identity and the start has none, so a user must confirm it. */
   readonly isRequest?: true
+  /** Why an unsigned start needs no confirmation. */
+  readonly unsigned?: RunAdmitted['unsigned']
   /** The admitted fleet or incident that started the run. */
   readonly parent?: LedgerEntry & { readonly admitted: RunAdmitted }
 }
@@ -73,14 +78,17 @@ export async function identify(
   const starter: Starter = schedule
     ? { ...claimed, by: scheduleRequester(schedule), standing: 'schedule', person: named(schedule.by).by }
     : { ...claimed, person: claimed.by }
-  const why = await whyUnsigned(authority, { ...asked, kind, overrides, proof }, policy, start)
+  const { why, isByOwner } = await checkProof(authority, { ...asked, kind, overrides, proof }, policy, start)
   if (why === undefined)
     return {
       ...starter,
       signer: proof.signature && signerOf(policy ?? {}, proof.signature),
       roles: proof.signature?.roles,
     }
-  if (!governs(policy) || policy.signers === undefined) return starter
+  if (ownersInForce(authority, policy) && !isByOwner)
+    return unknownStarter(authority, asked, start, { claimed, starter })
+  if (!governs(policy) || policy.signers === undefined)
+    return { ...starter, ...(isByOwner && ownerVouches(policy) && { signer: ownerSigner }) }
   // A user can trigger a schedule manually at any time. That is treated like any other request.
   if (proof.signature && !schedule) throw new InputError(`${why} Nothing was changed.`)
   if (policy.unsigned === 'accept') return starter
@@ -88,6 +96,25 @@ export async function identify(
   throw new InputError(
     'The policy only accepts signed plans. Use the chat room, or run `quorate plan` with QUORATE_KEY set to your key. Nothing was changed.',
   )
+}
+
+/** Decides on a start that neither an owner nor a signer has signed. Throws `InputError` for a plan. */
+async function unknownStarter(
+  authority: Authority,
+  asked: Asked,
+  { isScheduled }: ExecutionStart,
+  { claimed, starter }: Readonly<Record<'claimed' | 'starter', Starter>>,
+): Promise<Starter> {
+  const { kind, overrides } = claimed
+  const runbook = kind === 'fleet' ? String(recordOf(asked.inputs)['runbook']) : asked.runbook
+  if (await isOpenInLab(authority, runbook)) return { ...starter, unsigned: 'lab' }
+  if (kind === 'plan')
+    throw new InputError(
+      `This plan is not signed. Run \`quorate plan\` ${asOwner}, or use its console. ${ownerStep} Nothing was changed.`,
+    )
+  return isScheduled && overrides.length === 0 && routineRunbooks.includes(runbook)
+    ? { ...starter, standing: 'schedule', unsigned: 'routine' }
+    : { ...claimed, isRequest: true }
 }
 
 /** Returns the subject of the ticket that a worker uses to start a run. */
@@ -123,12 +150,9 @@ async function readOwnStart(
   throw new InputError('Workflow resets and retries are not allowed. Start a new run. Nothing was changed.')
 }
 
-/**
- * Returns the reason if a start lacks a signature that the policy accepts. Throws `InputError` if the worker owner's
- * signature is required but missing.
- */
-async function whyUnsigned(
-  { audience, owner, ledger }: Authority,
+/** Checks a start's signatures. `why` is set if it lacks one that the policy accepts. */
+async function checkProof(
+  authority: Authority,
   asked: Pick<Asked, 'run' | 'runbook' | 'inputs' | 'by'> & {
     kind: 'run' | 'plan' | 'fleet'
     overrides: readonly string[]
@@ -136,7 +160,8 @@ async function whyUnsigned(
   },
   policy: Policy | undefined,
   { atMs }: ExecutionStart,
-): Promise<string | undefined> {
+): Promise<{ readonly why: string | undefined; readonly isByOwner: boolean }> {
+  const { audience, ledger } = authority
   const { run, runbook, inputs, kind, overrides: override, proof } = asked
   const { schedule, signature } = proof
   const by = schedule?.by ?? asked.by ?? ''
@@ -155,27 +180,26 @@ async function whyUnsigned(
     const isFirst = late === undefined && (await ledger.claim({ signed: signed.value, id: run.id }, run.key))
     return isFirst ? undefined : (late ?? 'The signature on this start request has already been used.')
   }
-  const isByOwner = async (key: string): Promise<boolean> =>
-    !!proof.owner &&
-    isSignedWith({ key }, statement, proof.owner) &&
-    (await whyUsed(proof.owner)) === undefined
-  if (owner !== undefined && !(await isByOwner(owner)))
-    throw new InputError(
-      'This server was started by a `quorate` command with --local. Only the same user can start runs on it, using --local. Nothing was changed.',
-    )
-  if (signature === undefined || policy?.signers === undefined) return 'The start request is not signed.'
-  const why = whyNotSigned(policy, { what: 'start', statement, by }, signature)
-  // Without rules, a signature only verifies a name, so an audit log outage must not block the start.
-  return (
-    why ??
-    whyUsed(signature).catch((error: Error) => (governs(policy) ? Promise.reject(error) : error.message))
-  )
+  const { owner } = proof
+  const isByOwner =
+    !!owner &&
+    (await ownersInForce(authority, policy)?.haveSigned(statement, owner)) === true &&
+    (await whyUsed(owner)) === undefined
+  if (signature === undefined || policy?.signers === undefined)
+    return { why: 'The start request is not signed.', isByOwner }
+  // Without admissions, a signature only verifies a name, so an audit log outage must not block the start.
+  const why =
+    whyNotSigned(policy, { what: 'start', statement, by }, signature) ??
+    (await whyUsed(signature).catch((error: Error) =>
+      admitsRuns(authority, policy) ? Promise.reject(error) : error.message,
+    ))
+  return { why, isByOwner }
 }
 
 /** How long an alert's signature is valid. An alert can wait up to a day for the previous incident to finish. */
 const alertLastsMs = 2 * 24 * 60 * 60_000
 
-/** Checks that the receiver signed one of an incident's alerts, if the policy requires it. Throws `InputError`. */
+/** Checks that the receiver signed one of an incident's alerts, as far as the worker requires it. Throws `InputError`. */
 export async function identifyAlerts(
   authority: Authority,
   policy: Policy | undefined,
@@ -189,19 +213,21 @@ export async function identifyAlerts(
     overrides: [],
   } as const
   if (!admitsRuns(authority, policy)) return starter
-  if (authority.owner !== undefined)
-    throw new InputError('Servers started with --local do not accept alerts.')
+  const owners = ownersInForce(authority, policy)
+  const mayBeUnsigned = !governs(policy) || policy.unsigned !== 'refuse'
   const { atMs } = await readOwnStart(authority, run, true)
   for (const alert of alerts) {
     const { signature } = alert
     if (!isSignature(signature) || atMs - signature.atMs > alertLastsMs) continue
     const statement = alertStatement(authority.audience, cluster, alert)
-    if (whyNotSigned(policy ?? {}, { what: 'alert', statement, by: alertSender }, signature) !== undefined)
-      continue
-    if (await authority.ledger.claim({ signed: signature.value }, run.key))
-      return { ...starter, by: requesterOf([alert]), signer: signature.signer }
+    const isBySigner =
+      whyNotSigned(policy ?? {}, { what: 'alert', statement, by: alertSender }, signature) === undefined
+    const isByOwner = !isBySigner && mayBeUnsigned && (await owners?.haveSigned(statement, signature))
+    const signer = isBySigner ? signature.signer : ownerVouches(policy) ? ownerSigner : undefined
+    if ((isBySigner || isByOwner) && (await authority.ledger.claim({ signed: signature.value }, run.key)))
+      return { ...starter, by: requesterOf([alert]), signer }
   }
-  if (policy?.unsigned !== 'refuse') return starter
+  if (mayBeUnsigned) return { ...starter, unsigned: owners && (owners.trust === 'lab' ? 'lab' : 'routine') }
   throw new InputError(
     `The ${starter.by} was not diagnosed because it has no valid signature. Set QUORATE_KEY and QUORATE_SIGNER for \`quorate alerts\` (docs/how-to/permissions.md).`,
   )

@@ -7,7 +7,7 @@ import type { NewEvent } from '../../audit/record/event.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { jsonIn } from '../../activities/common/as-json.ts'
 import { appendToFile, makeDirectory, removeFile } from '../../disk/durable.ts'
-import { isAlive } from '../is-alive.ts'
+import { isAlive } from '../../client/is-alive.ts'
 
 export interface HeldBackOptions {
   readonly store: RecordPort

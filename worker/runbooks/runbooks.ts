@@ -28,6 +28,10 @@ export interface RunbookFound extends RunbookOnDisk {
 /** Returns the directory of the built-in runbooks. */
 export const ownRunbooks = (): string => join(packageRoot(), 'runbooks')
 
+/** True for the name of a built-in runbook. A custom one cannot replace it. */
+export const isBuiltIn = (name: string): boolean =>
+  existsSync(join(ownRunbooks(), `${basename(name)}.yaml`)) && name === basename(name)
+
 /**
  * Reads all runbooks and parts from the directories and their `parts` subdirectories, sorted by directory and name.
  * Skips other YAML files.

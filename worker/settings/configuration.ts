@@ -1,9 +1,10 @@
-import { homedir } from 'node:os'
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
 import { loadClientConnectConfig } from '@temporalio/envconfig'
 import { z } from 'zod'
 import { bareAddress, endpointOf, pageUrl } from '../../dsl/util/address.ts'
 import { durationHint, parseDuration } from '../../dsl/util/duration.ts'
+import { quorateHome } from '../../disk/home.ts'
+import { trustLevels } from '../../dsl/policy/owner.ts'
 import { cloudUi } from '../../views/pages/run-page.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
@@ -34,7 +35,7 @@ export function readConfiguration(environment: WorkerVariables, directory = proc
     throw new ConfigurationError(parsed.error.issues.map(({ message }) => message).join('\n'))
   const { data } = parsed
   const temporal = temporalSettings(environment)
-  const stateDirectory = resolve(directory, data.QUORATE_STATE ?? defaultState(data))
+  const stateDirectory = resolve(directory, data.QUORATE_STATE ?? quorateHome(environment))
   const audit = auditPlace(data.QUORATE_AUDIT, directory, stateDirectory)
   const pathOf = (given: string | undefined) => given && resolve(directory, given)
   const urlOf = (given: string | undefined) => given && pageUrl(given.trim())
@@ -46,10 +47,10 @@ export function readConfiguration(environment: WorkerVariables, directory = proc
     runbooks: data.QUORATE_RUNBOOKS.map((path) => resolve(directory, path)),
     /** Directories with custom actions. */
     actions: data.QUORATE_ACTIONS.map((path) => resolve(directory, path)),
-    /** The policy file, which defines who can make decisions. Without it, anyone can. */
+    /** The policy file, which defines who can start runs and make decisions. */
     policy: pathOf(data.QUORATE_POLICY),
-    /** The public key of the only user allowed to start runs. Set by `--local`. */
-    owner: data.QUORATE_OWNER,
+    /** Whose starts and decisions count. By default, that depends on the policy and on Temporal. */
+    trust: data.QUORATE_TRUST,
     /** The alert rules file. Workers read its `silences`. */
     alerts: pathOf(data.QUORATE_ALERTS),
     stateDirectory,
@@ -120,7 +121,11 @@ const settings = z.object({
   QUORATE_RUNBOOKS: paths,
   QUORATE_ACTIONS: paths,
   QUORATE_POLICY: z.string().optional(),
-  QUORATE_OWNER: z.string().optional(),
+  QUORATE_TRUST: z
+    .enum(trustLevels, {
+      error: ({ input }) => `QUORATE_TRUST is "${String(input)}", but must be everyone, owner or unset.`,
+    })
+    .optional(),
   QUORATE_ALERTS: z.string().optional(),
   QUORATE_STATE: z.string().optional(),
   QUORATE_AUDIT: z.string().optional(),
@@ -148,11 +153,6 @@ const settings = z.object({
 })
 
 export const settingNames: readonly string[] = Object.keys(settings.shape)
-
-function defaultState({ QUORATE_HOME: own, XDG_STATE_HOME: xdg }: z.output<typeof settings>): string {
-  if (own !== undefined) return own
-  return xdg !== undefined && isAbsolute(xdg) ? join(xdg, 'quorate') : join(homedir(), '.quorate')
-}
 
 const keyBeside = (audit: string, state: string): string =>
   join(isAbsolute(audit) ? dirname(audit) : join(state, 'audit'), 'seal.pem')

@@ -3,12 +3,12 @@ import { type Policy, readPolicy } from '../../dsl/policy/policy.ts'
 import { readSettingsFile } from './settings-file.ts'
 
 /**
- * Reads the policy. Returns undefined if no file is given, which means that anyone can make decisions. Throws
+ * Reads the policy. Returns undefined if no file is given. Throws
  * `InputError` if the file is unreadable or invalid.
  */
 export async function loadPolicy(file: string | undefined): Promise<Policy | undefined> {
   if (file === undefined) return undefined
-  const advice = 'fix it, or unset QUORATE_POLICY to let anyone make decisions.'
+  const advice = 'fix it, or unset QUORATE_POLICY.'
   return readSettingsFile('The policy', file, advice, readPolicy)
 }
 

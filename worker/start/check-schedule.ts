@@ -6,7 +6,9 @@ import { unanswerableByRules } from '../../dsl/policy/policy-fits.ts'
 import { governs } from '../../dsl/policy/policy.ts'
 import { type Signature, type SignedStart, startStatement } from '../../dsl/policy/signed.ts'
 import { signerOf, whyNotSigned } from '../../workflows/decisions/signature.ts'
-import { requirePermission } from '../admission/authority.ts'
+import { asOwner, ownerStep } from '../../dsl/policy/owner.ts'
+import { routineRunbooks } from '../../dsl/systems.ts'
+import { isOpenInLab, ownersInForce, requirePermission } from '../admission/authority.ts'
 import type { WorkerParts } from '../parts.ts'
 import { withContext } from './begin-run.ts'
 import { checkStart } from './check-start.ts'
@@ -17,6 +19,7 @@ import { findUnavailableStep } from '../../dsl/inventory/availability.ts'
 export interface ScheduleCheck {
   readonly start: SignedStart
   readonly signature?: Signature
+  readonly owner?: Signature
 }
 
 /** Returns why this worker would refuse a schedule's runs, or null. It contacts no host and records nothing. */
@@ -26,7 +29,10 @@ export const whyNeverRuns = (check: ScheduleCheck, parts: WorkerParts): Promise<
     (error: Error) => (error instanceof InputError ? error.message : Promise.reject(error)),
   )
 
-async function requireRunnable({ start, signature }: ScheduleCheck, parts: WorkerParts): Promise<void> {
+async function requireRunnable(
+  { start, signature, owner }: ScheduleCheck,
+  parts: WorkerParts,
+): Promise<void> {
   const [policy, inventory] = [await parts.policy(), await parts.environment.inventory()]
   const { id, kind, runbook, inputs } = start
   const statement = startStatement(parts.authority.audience, start)
@@ -41,6 +47,13 @@ async function requireRunnable({ start, signature }: ScheduleCheck, parts: Worke
     kind === 'fleet'
       ? await loadFleet(inputs, options)
       : { loaded: await loadRunbook({ ...options, runbook, inputs }), clusters: [] }
+  const owners = ownersInForce(parts.authority, policy)
+  const { name } = loaded.program
+  const isOpen = routineRunbooks.includes(name) || (await isOpenInLab(parts.authority, name))
+  if (owners && signer === undefined && !isOpen && !(await owners.haveSigned(statement, owner)))
+    throw new InputError(
+      `Only the worker's owner can schedule ${name}. Repeat the command ${asOwner}. ${ownerStep}`,
+    )
   if (loaded.program.quorum !== 'kept')
     throw new InputError(`${runbook} is for a cluster that has lost quorum and cannot be scheduled.`)
   const begun = await withContext(loaded, { id, key: '' }, { kind, policy, by, signer, overrides: [] }, parts)

@@ -12,7 +12,7 @@ import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
-import { readRunbooks, runbookNamed, type RunbookOnDisk } from '../runbooks/runbooks.ts'
+import { isBuiltIn, readRunbooks, runbookNamed, type RunbookOnDisk } from '../runbooks/runbooks.ts'
 
 export interface LoadOptions {
   readonly runbook: string
@@ -103,6 +103,17 @@ export function compiledOnce(
   const compiled = { program, hash: digestOf(program), warnings }
   last.compiled.set(name, compiled)
   return compiled
+}
+
+/** True for a built-in runbook without a step that runs a given command. Throws `InputError` if it is invalid. */
+export async function takesNoCommand(
+  name: string,
+  directories: readonly string[],
+  catalogue: Catalogue,
+): Promise<boolean> {
+  if (!isBuiltIn(name)) return false
+  const { program } = compiledOnce(name, await readRunbooks(directories), catalogue)
+  return !Object.keys(program.actions).some((action) => catalogue.get(action)?.typedByStep)
 }
 
 /** Checks that the `cluster` expression can be evaluated. For example, `inputs.clusters[0]` fails on an empty list. */

@@ -1,9 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { commandsIn, commandText } from '../../dsl/program/named-command.ts'
 import { shortened } from '../../dsl/util/text.ts'
-import { ownRunbooks } from '../runbooks/runbooks.ts'
+import { isBuiltIn, ownRunbooks } from '../runbooks/runbooks.ts'
 import { InputError } from '../../activities/common/failure.ts'
 import type { Action, TryPlan } from '../../activities/engine/action/action.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
@@ -80,7 +78,7 @@ export async function checkCommands(
   const tryPlan = planningFor(run, { ...parts, runbooks: [ownRunbooks()] }, signal)
   const refusals: string[] = []
   for (const { runbook, cluster, inputs } of commandsIn(message, run.cluster)) {
-    if (!existsSync(join(ownRunbooks(), `${runbook}.yaml`))) continue
+    if (!isBuiltIn(runbook)) continue
     const why = await tryPlan(runbook, { ...inputs, cluster })
     if (why !== undefined) refusals.push(`At present, ${runbook} would be refused: ${shortened(why, 1000)}`)
   }

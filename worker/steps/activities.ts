@@ -137,7 +137,7 @@ function gatedActivities(options: ActivityOptions) {
     ),
     'quorate.preflight': (request: PreflightRequest) => withRedaction(() => checkAhead(request, options)),
     'quorate.commands': gated(
-      ({ run }: CommandsRequest) => gate.clusters([run.cluster ?? ''], run.key),
+      ({ run }: CommandsRequest) => gate.commands(run),
       (request) => withHeartbeat((signal) => checkCommands(request, options, signal)),
     ),
     'quorate.cluster': gated(

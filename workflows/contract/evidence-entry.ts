@@ -1,4 +1,5 @@
 import type { Harm } from '../../dsl/program/harm.ts'
+import type { Json } from '../../dsl/util/json.ts'
 import type { Approval, DecisionKind, FailureKind, UpdateName } from './ports.ts'
 
 /**
@@ -44,11 +45,13 @@ export interface DecisionEntry {
   readonly outcome: 'accepted' | 'refused'
   /** Why the decision was refused. */
   readonly why?: string
+  /** Set if the worker's owner can confirm the refused decision, with the fields that this needs. */
+  readonly held?: { readonly typed?: string; readonly value?: Json }
   /** The user, as reported by the client. */
   readonly by: string
   /** The identity of the client, from Temporal's history. */
   readonly identity?: string
-  /** The name of the signer in the policy. Missing if the decision is not signed. */
+  /** The name of the signer in the policy, or `owner`. Missing if the decision is not signed. */
   readonly signer?: string
   /** The roles that the signer vouches for. */
   readonly roles?: readonly string[]

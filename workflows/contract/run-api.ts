@@ -53,6 +53,8 @@ export interface UpdateArgument {
   readonly door?: string
   /** Required if the run's policy accepts only signed decisions. */
   readonly signature?: Signature
+  /** The signature of a worker's owner. */
+  readonly owner?: Signature
   /** A copy of `Waiting.covers`, so that the signed data includes what is being approved. */
   readonly covers?: Covered
   /** Approves without other approvers. Requires an emergency role, a personal key and a comment. */
@@ -70,7 +72,7 @@ export interface DecisionCheck {
   readonly step?: string
   readonly approval?: Pick<Approval, 'by' | 'required'> & Covered
   /** The policy of the run. */
-  readonly policy: Policy
+  readonly policy?: Policy
   /** The people from whom an approver must differ. */
   readonly others?: readonly Person[]
 }
@@ -78,6 +80,18 @@ export interface DecisionCheck {
 /** Result of the `quorate.decision` activity. The decision is accepted if `why` is missing. */
 export interface DecisionVerdict {
   readonly why?: string
+  /** Set with `why` if the decision lacks only the signature of the worker's owner. */
+  readonly needsOwner?: true
+  /** The signer who vouches for the user. */
+  readonly signer?: string
+}
+
+/** An unsigned decision that waits for the worker's owner. `number` is that of its entry in the journal. */
+export interface UnconfirmedDecision extends Pick<UpdateArgument, 'typed' | 'value'> {
+  readonly number: number
+  readonly decision: UpdateName
+  readonly by: string
+  readonly comment: string
 }
 
 /** The response to an accepted update. */
@@ -129,7 +143,7 @@ export interface RunStatus extends NamedUser {
   readonly reach?: Reach
   readonly run: RunIdentity
   readonly title: string
-  /** Set if the policy controls who can start runs. */
+  /** Set if the worker controls who can start runs. */
   readonly target?: RunTarget
   readonly startedMs: number
   readonly inputs: Readonly<Record<string, Json>>
@@ -144,6 +158,8 @@ export interface RunStatus extends NamedUser {
   /** The channels that could not be notified of a question or the outcome, with the last error for each. */
   readonly untold?: NoticeResult['failed']
   readonly decisions?: Offered
+  /** The newest decisions that the worker's owner can still confirm. */
+  readonly unconfirmed?: readonly UnconfirmedDecision[]
   /** The members that this run has taken out of service and has not seen healthy since. */
   readonly down?: readonly DownMember[]
   /** The members, as observed by the last step that read them. */
@@ -336,7 +352,7 @@ export interface LoadRequest {
 
 export interface LoadedRun extends RunBasis {
   readonly program: Program
-  /** The policy at the start of the run. Without one, anyone can make decisions. */
+  /** The policy at the start of the run. */
   readonly policy?: Policy
   /** The signer who vouches for `by`. */
   readonly signer?: string
@@ -344,10 +360,12 @@ export interface LoadedRun extends RunBasis {
   readonly roles?: readonly string[]
   /** The applicable `require` rules, if there is a policy. Missing in runs that predate those rules. */
   readonly requirements?: readonly Requirement[]
-  /** Set if the policy controls who can start runs. */
+  /** Set if the worker controls who can start runs. */
   readonly target?: RunTarget
   /** The start was not signed, so the run waits until an authorized user confirms it. */
   readonly isRequest?: true
+  /** Set if, at the start, unsigned decisions had to wait for the worker's owner. Only used in texts. */
+  readonly needsOwner?: true
   /** The user who created the run's schedule. They count as its requester in approvals. */
   readonly creator?: string
   /** A request from a schedule expires by this time, because Temporal would otherwise skip the next run. */

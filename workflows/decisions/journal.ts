@@ -42,6 +42,11 @@ export class Journal {
     )
   }
 
+  /** The number that the next entry gets. */
+  get next(): number {
+    return this.#last + 1
+  }
+
   /** The number of old entries that were dropped. */
   get leftOut(): number {
     return this.#last - this.entries.length

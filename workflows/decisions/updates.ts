@@ -5,11 +5,12 @@ import { answerText, checkAnswer } from '../../dsl/program/answer.ts'
 import { asText } from '../../dsl/expression/expression.ts'
 import { defined, type Json } from '../../dsl/util/json.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
-import type { LoadedRun, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
+import type { DecisionVerdict, LoadedRun, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 import type { DecisionEntry, NewEntry } from '../contract/evidence-entry.ts'
 import type { Journal } from './journal.ts'
 import { notOffered, type RunSituation } from './offers.ts'
 import type { Decision, DecisionKind, RunIdentity, UpdateName, Waiting } from '../contract/ports.ts'
+import { heldText } from './unconfirmed.ts'
 import { Sender } from './sender.ts'
 import { checkSignature, type SentDecision } from './signature.ts'
 import { oneLine } from '../../dsl/util/text.ts'
@@ -26,7 +27,6 @@ export interface Decidable extends RunSituation {
   readonly identity: RunIdentity
   /** Undefined until the program and the policy are loaded. */
   readonly loaded: LoadedRun | undefined
-  /** Without a policy, anyone can make decisions. */
   readonly policy: Policy | undefined
   /** The user who started the run. */
   readonly requester: string
@@ -37,7 +37,7 @@ export interface Decidable extends RunSituation {
   cancelling(person: Person): void
   resume(): void
   note(content: NewEntry): void
-  readonly journal: Pick<Journal, 'decided' | 'refused'>
+  readonly journal: Pick<Journal, 'decided' | 'refused' | 'next'>
 }
 
 interface UpdateHandler {
@@ -152,7 +152,7 @@ function handle(
   const { policy, identity, waiting } = run
   const { update } = sender
   // Temporal deduplicates update IDs only within one execution.
-  const before = policy?.signers && update !== '' ? run.journal.decided(update) : undefined
+  const before = (policy?.signers ?? sent.owner) && update !== '' ? run.journal.decided(update) : undefined
   if (before !== undefined) return answerAgain(before)
   const signature = signatureOf(run, { decision: name, update, argument: sent })
   const argument = sent.by === undefined ? sent : { ...sent, by: canonicalName(sent.by, policy?.aliases) }
@@ -165,19 +165,32 @@ function handle(
   const spec = name === 'answer' ? waiting?.approval?.answer : undefined
   const checked = spec && checkAnswer(spec, argument.value)
   const wrongValue = checked?.ok === false ? checked.message : undefined
-  const conclude = (why: string | undefined): UpdateAnswer => {
+  const conclude = ({ why, needsOwner, signer: vouching }: DecisionVerdict): UpdateAnswer => {
+    if (why !== undefined && needsOwner) {
+      const held = defined({ typed: argument.typed, value: argument.value })
+      const waits = `${heldText(identity.id, run.journal.next)} ${why}`
+      run.note({ ...entry, outcome: 'refused', why: waits, held })
+      throw rejection(waits)
+    }
     if (why !== undefined) {
       run.note({ ...entry, outcome: 'refused', why })
       throw rejection(why)
     }
     const value = checked?.ok ? checked.value : undefined
     const recorded = valueFor(waiting, value)
-    const answer = handlers[name].accept(run, author, value)
-    run.note({ ...entry, ...(recorded !== undefined && { value: recorded }), outcome: 'accepted' })
+    const verified = defined({ signer: vouching })
+    const answer = handlers[name].accept(run, { ...author, ...verified }, value)
+    run.note({
+      ...entry,
+      ...verified,
+      ...(recorded !== undefined && { value: recorded }),
+      outcome: 'accepted',
+    })
     return answer
   }
   const why = signature.ok ? (whyRefused(run, { name, argument, author }) ?? wrongValue) : signature.why
-  if (why !== undefined || policy === undefined || !patched('workers-check-decisions')) return conclude(why)
+  if (why !== undefined || !patched(policy ? 'workers-check-decisions' : 'workers-check-every-decision'))
+    return conclude(defined({ why }))
   const step = question?.failure.step
   const requester =
     isAnAlert(run.requester) || run.requester === backupRequester
@@ -190,14 +203,15 @@ function handle(
     decision: name,
     update,
     argument: sent,
-    policy,
-    ...defined({ step, others }),
+    ...defined({ policy, step, others }),
   }
   // The run may continue while the worker checks the decision.
   const bound = { ...argument, ...defined({ ask: question?.ask }) }
-  return checkDecisionWithWorker(check, question?.approval).then((refusal) =>
-    conclude(refusal ?? whyRefused(run, { name, argument: bound, author })),
-  )
+  return checkDecisionWithWorker(check, question?.approval).then((verdict) => {
+    const isPossible = verdict.why === undefined || verdict.needsOwner
+    const stale = isPossible ? whyRefused(run, { name, argument: bound, author }) : undefined
+    return conclude(stale === undefined ? verdict : { why: stale })
+  })
 }
 
 /** Formats a validated value for display. */
@@ -248,12 +262,15 @@ function whyRefused(run: Decidable, attempt: Attempt): string | undefined {
   return otherQuestion ?? notOffered(name, run) ?? whyUnbound(run, attempt) ?? whyNotBy(run, attempt)
 }
 
-/** Returns an error if an answer lacks a required field: `ask` if the policy says so, `ask` and `hash` if signed. */
+/** Returns an error if an answer lacks a required field: `ask` if the question needs it, `ask` and `hash` if signed. */
 function whyUnbound({ policy, waiting }: Decidable, { name, argument }: Attempt): string | undefined {
   const { signature, ask, hash, door } = argument
-  if (policy?.requireAsk && isAnswer(name) && ask === undefined && waiting) {
+  if (waiting?.needsAsk && isAnswer(name) && ask === undefined) {
     const how = fieldHint(door, { cli: '--ask N', chat: 'ask=N', other: '"ask": N' })
-    return `The policy requires answers to specify their question. Read the question (\`quorate show\`), then ${how} with its number.`
+    const next = `Read the question (\`quorate show\`), then ${how} with its number.`
+    if (policy?.requireAsk) return `The policy requires answers to specify their question. ${next}`
+    if (name === 'approve' && patched('a-second-loss-needs-its-number'))
+      return `The run asked about a data loss before, and this is another question. ${next} See "A second data loss needs its question's number" in CHANGELOG.md.`
   }
   if (policy?.signers === undefined || signature === undefined || !isAnswer(name)) return undefined
   if (ask !== undefined && hash !== undefined) return undefined

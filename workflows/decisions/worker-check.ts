@@ -6,18 +6,18 @@ import type { DecisionCheck, DecisionVerdict } from '../contract/run-api.ts'
 import { coveredBy } from './requirements.ts'
 
 /**
- * Asks a worker to check a decision against the current policy, after the run's own policy has accepted it. The worker
- * records the decision for the executor. Returns the reason if the decision is refused.
+ * Asks a worker to check a decision against the current policy and owners, after the run's own policy has accepted it. The worker
+ * records the decision for the executor.
  */
 export async function checkDecisionWithWorker(
   check: Omit<DecisionCheck, 'approval'>,
   approval: Approval | undefined,
-): Promise<string | undefined> {
+): Promise<DecisionVerdict> {
   const { by, required } = approval ?? {}
   const terms = { ...coveredBy(approval), ...(by && { by }), ...(required && { required }) }
   const request: DecisionCheck = { ...check, ...(approval && { approval: terms }) }
   try {
-    const { why } = await CancellationScope.nonCancellable(() =>
+    return await CancellationScope.nonCancellable(() =>
       scheduleActivity<DecisionVerdict>('quorate.decision', [request], {
         summary: `check "${check.decision}" against the policy`,
         startToCloseTimeout: '30s',
@@ -29,9 +29,10 @@ export async function checkDecisionWithWorker(
         },
       }),
     )
-    return why
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error
-    return `The decision could not be checked against the policy: ${messageOf(error.cause)} Send the decision again.`
+    return {
+      why: `The decision could not be checked against the policy: ${messageOf(error.cause)} Send the decision again.`,
+    }
   }
 }

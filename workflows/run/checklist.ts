@@ -1,3 +1,4 @@
+import { asOwner } from '../../dsl/policy/owner.ts'
 import type { Person } from '../../dsl/policy/person.ts'
 import { cached } from '../../dsl/util/cached.ts'
 import { isoTime, present } from '../../dsl/util/text.ts'
@@ -11,7 +12,11 @@ import { paragraphsOf } from './markdown-lines.ts'
 import { type RunLayout, runLayout } from '../../views/run/layout.ts'
 
 export interface ChecklistInput
-  extends Pick<RunStatus, 'title' | 'view' | 'paused' | 'queuedBehind' | 'down'>, Partial<Person> {
+  extends
+    Pick<RunStatus, 'title' | 'view' | 'paused' | 'queuedBehind' | 'down' | 'unconfirmed'>,
+    Partial<Person> {
+  readonly run?: RunStatus['run']
+  readonly needsOwner?: true | undefined
   readonly reason?: string | undefined
   readonly reportUrl?: string | undefined
   readonly reach?: RunStatus['reach']
@@ -38,10 +43,11 @@ export function checklist(input: ChecklistInput): string {
   const parts = present([
     ...(outcome === undefined ? paragraphsOf(layout.headline) : []),
     `**${escaped(layout.title)}**: ${layout.state.word}`,
+    ...paragraphsOf(layout.unconfirmed),
     ...(question ? paragraphsOf([title(question.title), ...question.lead, text(question.how)]) : []),
     consoleUrl !== undefined &&
       `[${question ? '**Answer in the console**' : 'Open in the console'}](${consoleUrl})`,
-    ...(view.waiting && question ? detailsOf(view.waiting, question) : []),
+    ...(view.waiting && question ? detailsOf(view.waiting, question, input) : []),
     ...origin(layout, input),
     ...paragraphsOf(
       linesOf(
@@ -75,7 +81,11 @@ const whereToClick = '*More Actions* → *Send an Update*'
  * Renders a question's details. Each way to answer includes the question number, so that a late answer never applies to
  * the next question.
  */
-function detailsOf(waiting: Waiting, { choices, evidence, terms }: QuestionView): readonly string[] {
+function detailsOf(
+  waiting: Waiting,
+  { choices, evidence, terms }: QuestionView,
+  { needsOwner }: ChecklistInput,
+): readonly string[] {
   const { ask, approval, signedOnly, sinceMs, failure } = waiting
   const fields = present([
     ask !== undefined && `"ask": ${ask}`,
@@ -84,10 +94,13 @@ function detailsOf(waiting: Waiting, { choices, evidence, terms }: QuestionView)
     '"by": "…", "comment": "…"',
   ])
   const command = `\`quorate ${choices[0]?.kind}${ask === undefined ? '' : ` --ask ${ask}`}\``
+  const here = `${whereToClick}, with ${codeSpan(`{${fields.join(', ')}}`, longText)}`
   return [
     signedOnly
       ? `To answer, use the console, the chat room, or ${command} with your key:`
-      : `To answer here: ${whereToClick}, with ${codeSpan(`{${fields.join(', ')}}`, longText)}. Or use ${command}:`,
+      : needsOwner
+        ? `The worker's owner answers in the console, or with ${command} ${asOwner}. Your answer here waits until the owner confirms it: ${here}:`
+        : `To answer here: ${here}. Or use ${command}:`,
     ...paragraphsOf([
       ...choices.map(({ kind, effect }) => item({ kind: 'code', text: kind }, `: ${effect}`)),
       title('Details'),

@@ -18,7 +18,7 @@ export function policyPorts(session: RunSession, loaded: LoadedRun): PolicyPorts
       step,
       policy,
     } as const
-    const why = whyNotInAdvance(loaded, approval) ?? (await checkDecisionWithWorker(check, approval))
+    const why = whyNotInAdvance(loaded, approval) ?? (await checkDecisionWithWorker(check, approval)).why
     const comment = 'in advance, through a run input'
     session.note({
       kind: 'decision',

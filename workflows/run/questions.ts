@@ -30,7 +30,7 @@ export const standaloneQuestion = (
 export function withTerms(waiting: Waiting, given: readonly Decision[], parties: Parties): Waiting {
   const { approval } = waiting
   const { policy } = parties
-  const covers = policy && coveredBy(approval)
+  const covers = coveredBy(approval)
   const question = {
     ...waiting,
     ...(approval && given.length > 0 && { approval: { ...approval, given } }),

@@ -1,5 +1,6 @@
 import { CancelledFailure } from '@temporalio/common'
 import { condition } from '@temporalio/workflow'
+import { asOwner, confirmCommand, ownerStep } from '../../dsl/policy/owner.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { firstLines, shortened } from '../../dsl/util/text.ts'
 import type { Approval } from '../contract/ports.ts'
@@ -20,7 +21,7 @@ const longestMs = 24 * 60 * 60_000
 export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Promise<LoadedRun> {
   const leftMs = 1000 * Math.floor(((loaded.requestUntilMs ?? Infinity) - Date.now()) / 1000)
   const expiresAfterMs = Math.max(1000, Math.min(longestMs, leftMs))
-  const approval = questionOf(loaded, expiresAfterMs)
+  const approval = questionOf(session.identity.id, loaded, expiresAfterMs)
   const at = { ask: 1, step: 'request', summary: `start ${loaded.program.name}` }
   const waiting = standaloneQuestion(at, approval, 'the run has not started; reject it instead')
   session.show({ phase: 'waiting', steps: [], waiting })
@@ -43,7 +44,11 @@ export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Pr
   throw failure('InputError', `The request was not confirmed: ${cause.message}. Nothing was changed.`)
 }
 
-function questionOf({ program, inputs, by, target }: LoadedRun, expiresAfterMs: number): Approval {
+function questionOf(
+  id: string,
+  { program, inputs, by, target, needsOwner }: LoadedRun,
+  expiresAfterMs: number,
+): Approval {
   const { override = [] } = memoOf()
   const lines = [
     `The request to run ${program.name} comes from ${identityText({ by })} and has no valid signature.`,
@@ -51,8 +56,14 @@ function questionOf({ program, inputs, by, target }: LoadedRun, expiresAfterMs: 
     ...(override.length > 0 ? [`Guards it can override: ${[override].flat().join(', ')}`] : []),
     ...Object.entries(inputs).map(([name, value]) => `${name}: ${JSON.stringify(value)}`),
   ].map((line) => shortened(line, 1000))
-  const ending = 'Confirm it with your key to start the run under your name. No host is accessed until then.'
-  const all = [...firstLines(lines, 60, () => '… `quorate show --json` lists all inputs.'), ending]
+  const ending = needsOwner
+    ? [
+        `No host is accessed until the worker's owner starts it, in the console or ${asOwner}:`,
+        confirmCommand(id, '--ask', 1),
+        ownerStep,
+      ]
+    : ['Confirm it with your key to start the run under your name. No host is accessed until then.']
+  const all = [...firstLines(lines, 60, () => '… `quorate show --json` lists all inputs.'), ...ending]
   return {
     message: all.join('\n'),
     markdown: all.map((line) => escaped(line, 1000)).join('  \n'),

@@ -8,7 +8,7 @@ import { defined, type Values } from '../../dsl/util/json.ts'
 import { availabilityLines } from '../../views/availability.ts'
 import { requestOf } from '../../views/run/request.ts'
 import { recoveryLines } from '../../views/recovery.ts'
-import type { NewEntry } from '../contract/evidence-entry.ts'
+import type { EvidenceEntry, NewEntry } from '../contract/evidence-entry.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import type {
   Approval,
@@ -23,6 +23,7 @@ import type {
 import type { LoadedRun, NamedUser, RunResult, RunStatus } from '../contract/run-api.ts'
 import { type CarriedJournal, Journal } from '../decisions/journal.ts'
 import { offered } from '../decisions/offers.ts'
+import { unconfirmedOf } from '../decisions/unconfirmed.ts'
 import type { Decidable } from '../decisions/updates.ts'
 import { expired, together } from '../interpreter/approval.ts'
 import type { StepFailure } from '../interpreter/failure.ts'
@@ -103,7 +104,19 @@ export class RunSession implements Decidable {
 
   get #waitingNow(): Waiting | undefined {
     const { waiting } = this.#view
-    return waiting && withTerms({ ...waiting, ...this.#requestFor(waiting) }, this.#given, this)
+    return (
+      waiting &&
+      withTerms({ ...waiting, ...this.#requestFor(waiting), ...this.#asksAgain(waiting) }, this.#given, this)
+    )
+  }
+
+  /** A late or repeated approval of one data loss must not count for another. */
+  #asksAgain({ approval, ask }: Waiting): Pick<Waiting, 'needsAsk'> {
+    const isEarlierLoss = (entry: EvidenceEntry) =>
+      entry.kind === 'asked' && entry.ask !== ask && entry.harm?.kind === 'data-loss'
+    return approval?.harm?.kind === 'data-loss' && this.journal.entries.some(isEarlierLoss)
+      ? { needsAsk: true }
+      : {}
   }
 
   /** An unsigned start is itself the question, and an incident has no request. */
@@ -133,6 +146,12 @@ export class RunSession implements Decidable {
 
   note(content: NewEntry): void {
     this.journal.note(content, Date.now())
+    if (content.kind === 'decision') this.#writeDetails()
+  }
+
+  get #unconfirmed(): Pick<RunStatus, 'unconfirmed'> {
+    const unconfirmed = unconfirmedOf(this.journal.entries, this)
+    return unconfirmed.length > 0 ? { unconfirmed } : {}
   }
 
   /** True if all questions and decisions so far have been written to the audit log. */
@@ -283,6 +302,7 @@ export class RunSession implements Decidable {
         untold: [...this.untold].map(([channel, reason]) => ({ channel, reason })),
       }),
       decisions: offered(this),
+      ...this.#unconfirmed,
       ...(this.down.length > 0 && { down: this.down }),
       ...defined({ sight: this.members.sight }),
       ...this.figures,
@@ -325,8 +345,11 @@ export class RunSession implements Decidable {
     setCurrentDetails(
       checklist({
         title: this.title,
+        run: this.identity,
         view: this.#viewNow,
         down: this.down,
+        needsOwner: this.loaded?.needsOwner,
+        ...this.#unconfirmed,
         ...this.startedBy,
         reason: memoOf().reason,
         outputs: this.#outputs,

@@ -47,7 +47,10 @@ export async function serveChat(
   const parts = { platform, store, files, key, metrics, log, ready: () => ready(key.signer), ...settings }
   try {
     await withConnection({ environment }, (connection) =>
-      runGateway({ ...parts, connection: { ...connection, keys: () => ({ key }) } }, signal),
+      runGateway(
+        { ...parts, connection: { ...connection, keys: () => ({ ...connection.keys?.(), key }) } },
+        signal,
+      ),
     )
   } finally {
     served?.close()

@@ -58,6 +58,7 @@ async function runShell(
       QUORATE_HOME: home,
       QUORATE_INVENTORY: inventory,
       QUORATE_TEMPORAL_UI: uiUrl,
+      QUORATE_TRUST: 'lab',
       KUBECONFIG: kubernetes?.kubeconfig ?? '/dev/null',
     }
     const mark = { lab: randomUUID(), host: 'worker' }

@@ -1,0 +1,18 @@
+import { hostname } from 'node:os'
+import process from 'node:process'
+import { errorCodeOf } from '../dsl/util/text.ts'
+
+export function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0)
+    return true
+  } catch (error) {
+    return errorCodeOf(error) === 'EPERM'
+  }
+}
+
+/** Returns undefined for a worker on another machine, or in a container that had this process ID. */
+export function isWorkerRunning(identity: string): boolean | undefined {
+  const [, pid, machine] = /^(\d+)@(\S+)/.exec(identity) ?? []
+  return machine === hostname() && Number(pid) !== process.pid ? isAlive(Number(pid)) : undefined
+}

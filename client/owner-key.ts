@@ -1,0 +1,32 @@
+import { accessSync, constants } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { quorateHome } from '../disk/home.ts'
+import { ownerSigner } from '../dsl/policy/owner.ts'
+import { orElse } from '../dsl/util/attempt.ts'
+import { openSigningKey, type SigningKey } from './signing.ts'
+
+type Variables = Readonly<Partial<Record<string, string | undefined>>>
+
+/**
+ * Returns where a worker with these settings keeps its owner's keys. The one in the home directory serves commands that
+ * lack the worker's QUORATE_STATE.
+ */
+export const ownerKeyFiles = (variables: Variables): readonly string[] => [
+  ...new Set(
+    [variables['QUORATE_STATE'] || quorateHome(variables), quorateHome(variables)].map((directory) =>
+      resolve(join(directory, 'owner.pem')),
+    ),
+  ),
+]
+
+/** Opens the key of a worker on this machine, if this user can read it. Throws `Rejected` if it is unusable. */
+export function findOwnerKey(variables: Variables): SigningKey | undefined {
+  const file = ownerKeyFiles(variables).find(isReadable)
+  return file === undefined ? undefined : openSigningKey(file, ownerSigner)
+}
+
+const isReadable = (file: string): boolean =>
+  orElse(() => {
+    accessSync(file, constants.R_OK)
+    return true
+  }, false)
