@@ -149,6 +149,11 @@ test('the record is served until Ctrl-C, on a port that is free', async () => {
     true,
     false,
   ])
+  for (const host of ['0.0.0.0', '::', '192.0.2.1', 'record.example.org'])
+    expect(await audit('serve', '--host', host, '--name', 'record.example.org')).toMatchObject({
+      code: 2,
+      out: expect.stringContaining('--user-header'),
+    })
   const taken = await audit('serve', '--port', new URL(url).port)
   expect(taken).toEqual({
     code: 2,

@@ -12,6 +12,7 @@ import { inventoryFile } from './files/inventory-file.ts'
 import { cachedRunbooks, programsOf } from './files/runbook-files.ts'
 import { positiveDurationOf } from './flag-values.ts'
 import { keysOf, currentUser } from './identity.ts'
+import { logoutsInFiles } from './logouts.ts'
 import { makeDirectory, replaceFile } from '../disk/durable.ts'
 import { loadActionSpecs } from './action-specs.ts'
 
@@ -34,7 +35,7 @@ const sessionMsOf = (environment: NodeJS.ProcessEnv): number =>
 /** Sets up token login. The token is stored in `directory`, so that browsers stay logged in across restarts. */
 export function loginByToken(environment: NodeJS.ProcessEnv, directory: string) {
   const file = join(directory, 'console.token')
-  makeDirectory(directory)
+  makeDirectory(directory, 0o700)
   if (!existsSync(file)) replaceFile(file, randomBytes(24).toString('base64url'), { mode: 0o600 })
   const token = readFileSync(file, 'utf8').trim()
   if (token.length < 20)
@@ -43,6 +44,7 @@ export function loginByToken(environment: NodeJS.ProcessEnv, directory: string) 
   return {
     token,
     login: tokenLogin({ token, name: currentUser(environment), key, sessionMs: sessionMsOf(environment) }),
+    logouts: logoutsInFiles(directory),
   }
 }
 

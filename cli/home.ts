@@ -47,11 +47,20 @@ export interface Up {
   readonly consoleUrl?: string
   /** The console URL, including the login token. */
   readonly consoleLogin?: string
+  /** Set if the Temporal UI and the audit log pages require the console's token too. */
+  readonly token?: string
   readonly chat?: UpChat | undefined
   /** All clusters except the one in `next`. */
   readonly others?: readonly string[]
   /** A member move to suggest to the user. */
   readonly next?: { readonly cluster: string; readonly member: string; readonly to: string }
+}
+
+/** Adds the token to a link if it leads to one of these servers and they require it. Never log the result. */
+export function loginLink({ token, uiUrl, recordUrl = '', consoleUrl = '' }: Up, link: string): string {
+  const url = URL.parse(link)
+  const isOwn = [uiUrl, recordUrl, consoleUrl].some((site) => URL.parse(site)?.origin === url?.origin)
+  return token !== undefined && url && isOwn ? `${link}${url.search === '' ? '?' : '&'}token=${token}` : link
 }
 
 /** The Matrix server of `quorate up --chat`. */

@@ -10,7 +10,7 @@ import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { catalogueId, runPage } from '../views/pages/run-page.ts'
 import { clustersPage } from './clusters-page.ts'
 import { formPage, runbooksPage } from './form-page.ts'
-import { redirect, type Session, session, logOut } from './login.ts'
+import { redirect, type Session, logOut, personOf } from './login.ts'
 import { beginPlan, planPage, startPlanned } from './plan-page.ts'
 import { decideOnRun, livePage } from './run-page.ts'
 import { script } from './script.ts'
@@ -63,8 +63,11 @@ export const createConsole = (parts: ConsoleParts): RequestListener =>
       return refused(405, 'The console only accepts GET and POST requests.')
     if (method === 'POST' && headers.origin !== origin)
       return refused(403, 'This request did not come from a console page. Nothing was changed.')
-    const person = parts.login.cookies.read(request, 'session', session)
-    const answer: ConsoleResponse = await answerTo(parts, request, person).catch(refusalPage)
+    if (method === 'POST' && url === '/logout') return logOut(parts, request)
+    let person: Session | undefined
+    const answer: ConsoleResponse = await personOf(parts, request)
+      .then((found) => answerTo(parts, request, (person = found)))
+      .catch(refusalPage)
     return 'title' in answer ? framed(answer, { ...frameOf(parts, person, answer.waiting), url }) : answer
   })
 
@@ -76,20 +79,18 @@ async function answerTo(
   const { login } = parts
   const [parsed, isPost] = [parseRequest(request), request.method === 'POST']
   if (parsed === undefined) return notFound
-  const ofLogin = await login.answer(request, parsed)
+  const ofLogin = await login.answer(request, parsed, person)
   if (ofLogin) return ofLogin
-  if (parsed.path[0] === 'logout')
-    return isPost
-      ? logOut(login, request)
-      : person
-        ? redirect('/')
-        : page(
-            'Logged out',
-            html`<p>
-              ${login.logoutUrl && 'You may still be logged in to your identity provider.'}
-              <a href="/">Log in again</a>
-            </p>`,
-          )
+  if (parsed.path[0] === 'logout' && !isPost)
+    return person
+      ? redirect('/')
+      : page(
+          'Logged out',
+          html`<p>
+            ${login.logoutUrl && 'You may still be logged in to your identity provider.'}
+            <a href="/">Log in again</a>
+          </p>`,
+        )
   if (parsed.path[0] === 'temporal') return temporalGate(parts, request, parsed, person)
   if (parsed.path[0] === 'favicon.ico') return { status: 204, type: 'image/x-icon', body: '' }
   if (person !== undefined) {

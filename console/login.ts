@@ -1,4 +1,4 @@
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
+import { createHash, createHmac, randomUUID, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { z } from 'zod'
 import type { SiteRequest } from '../audit/site/request.ts'
@@ -12,6 +12,32 @@ import { isLoopback } from '../dsl/util/address.ts'
 export const session = z.object({ name: z.string(), groups: z.array(z.string()) })
 export type Session = z.output<typeof session>
 
+/** Identifies a login without revealing its cookie. */
+export interface SessionKey {
+  readonly id: string
+  /** When the cookie expires. */
+  readonly untilMs: number
+}
+
+/** The sessions that users have ended before their cookies expired. */
+export interface Logouts {
+  add(key: SessionKey): Promise<void>
+  /** Throws if the answer is unknown. */
+  has(key: SessionKey): Promise<boolean>
+}
+
+/** What a site needs in order to know its users. */
+export interface Entrance {
+  readonly login: ConsoleLogin
+  readonly logouts: Logouts
+}
+
+/** Returns the user who is logged in. */
+export async function personOf({ login, logouts }: Entrance, request: IncomingMessage) {
+  const cookie = login.cookies.open(request, 'session', session)
+  return cookie && !(await logouts.has(cookie)) ? cookie.content : undefined
+}
+
 /** A login method. */
 export interface ConsoleLogin {
   readonly cookies: Cookies
@@ -20,8 +46,11 @@ export interface ConsoleLogin {
    * attack.
    */
   originOf(host: string): string | undefined
-  /** Handles requests that are part of the login flow. Returns undefined for all others. */
-  answer(request: IncomingMessage, parsed: SiteRequest): Promise<SiteResponse | undefined>
+  /**
+   * Handles requests that are part of the login flow. Returns undefined for all others. A `person` who is logged in
+   * keeps their session, because a logout would not end one that had been replaced.
+   */
+  answer(request: IncomingMessage, parsed: SiteRequest, person?: Session): Promise<SiteResponse | undefined>
   /** Handles a page request from a user who is not logged in. */
   challenge(request: IncomingMessage): Promise<SiteResponse>
   /** Returns the page that ends the user's session with the provider, if there is one. */
@@ -64,18 +93,25 @@ export class Cookies {
 
   /** Returns the value of a `set-cookie` header. */
   write(name: string, content: unknown, forMs: number): string {
-    const text = Buffer.from(JSON.stringify({ content, untilMs: Date.now() + forMs })).toString('base64url')
+    const text = Buffer.from(
+      JSON.stringify({ content, untilMs: Date.now() + forMs, nonce: randomUUID() }),
+    ).toString('base64url')
     return `${this.#prefix}${name}=${text}.${this.#sign(name, text)}; Max-Age=${Math.ceil(forMs / 1000)}${this.#flags}`
   }
 
-  read<Content>({ headers }: IncomingMessage, name: string, schema: z.ZodType<Content>): Content | undefined {
+  read<Content>(request: IncomingMessage, name: string, schema: z.ZodType<Content>): Content | undefined {
+    return this.open(request, name, schema)?.content
+  }
+
+  /** Returns a valid cookie's content, its expiry and an ID that all its copies have. */
+  open<Content>({ headers }: IncomingMessage, name: string, schema: z.ZodType<Content>) {
     const start = `${this.#prefix}${name}=`
     const cookie = headers.cookie?.split(/;\s*/).find((one) => one.startsWith(start))
     const [text = '', signature = ''] = cookie?.slice(start.length).split('.') ?? []
     if (!isSame(signature, this.#sign(name, text))) return undefined
     const stored = z.object({ content: schema, untilMs: z.number() })
     const { data } = stored.safeParse(JSON.parse(Buffer.from(text, 'base64url').toString()))
-    return data && data.untilMs > Date.now() ? data.content : undefined
+    return data && data.untilMs > Date.now() ? { ...data, id: digest(signature).toString('hex') } : undefined
   }
 
   /** Returns the names that have this start, oldest first. Source: RFC 6265, section 5.4. */
@@ -90,7 +126,9 @@ export class Cookies {
 }
 
 /** The content security policy stops a form's redirect to another site, so the provider is reached by a refresh. */
-export async function logOut(login: ConsoleLogin, request: IncomingMessage): Promise<SiteFile> {
+export async function logOut({ login, logouts }: Entrance, request: IncomingMessage): Promise<SiteFile> {
+  const cookie = login.cookies.open(request, 'session', session)
+  if (cookie) await logouts.add(cookie)
   const cleared = ['session', 'token'].map((name) => login.cookies.write(name, null, 0))
   const url = await login.logoutUrl?.(request)
   if (url === undefined) return redirect('/logout', ...cleared)
@@ -115,7 +153,7 @@ export function tokenLogin({ token, name, key, sessionMs }: TokenLogin): Console
   const refusal = errorPage(
     401,
     'Not logged in',
-    'Open the login link printed by `quorate serve` or `quorate up`, then return to this page.',
+    'Open a link with a token, as `quorate serve` and `quorate up` print them, then return to this page. For a run of `--local`, `quorate watch RUN` prints one in a terminal.',
   )
   return {
     cookies,
@@ -123,12 +161,13 @@ export function tokenLogin({ token, name, key, sessionMs }: TokenLogin): Console
       URL.canParse(`http://${host}`) && isLoopback(new URL(`http://${host}`).hostname)
         ? `http://${host}`
         : undefined,
-    async answer({ method, url = '/' }, { query }) {
+    async answer({ method, url = '/' }, { query }, person) {
       const given = query.text('token')
       if (given === undefined || method !== 'GET') return undefined
+      const path = sameSitePath(query.with(url.split('?')[0] ?? '/', { token: undefined }))
+      if (person) return redirect(path)
       if (!isSame(given, token)) return refusal
-      const path = query.with(url.split('?')[0] ?? '/', { token: undefined })
-      return redirect(sameSitePath(path), cookies.write('session', { name, groups: [] }, sessionMs))
+      return redirect(path, cookies.write('session', { name, groups: [] }, sessionMs))
     },
     challenge: async () => refusal,
     credentials: () => ({ key }),

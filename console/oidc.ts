@@ -95,10 +95,11 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
         (error: unknown) => failed(503, error),
       )
     },
-    async answer(request, { path, query }) {
+    async answer(request, { path, query }, person) {
       if (`/${path.join('/')}` !== callback.pathname) return undefined
       const login = cookies.read(request, loginCookie(query.text('state')), begun)
       if (login === undefined) return errorPage(400, 'The login attempt has expired', 'Open the page again.')
+      if (person) return redirect(sameSitePath(login.path), cookies.write(loginCookie(login.state), null, 0))
       try {
         const { name, groups, token } = await readPerson(
           await discover(),

@@ -11,16 +11,15 @@ import { governs, type Policy } from '../dsl/policy/policy.ts'
 import type { Ability } from '../dsl/policy/rules.ts'
 import { policyFor } from '../dsl/policy/vouched.ts'
 import type { Program } from '../dsl/program/program.ts'
-import type { Session, ConsoleLogin } from './login.ts'
+import type { Entrance, Session } from './login.ts'
 import { findUnavailableStep } from '../dsl/inventory/availability.ts'
 import { accessOf } from '../dsl/inventory/sections.ts'
 import type { Catalogue } from '../dsl/program/action-spec.ts'
 
-/** The console's dependencies. The console is stateless and rereads the files on every request. */
-export interface ConsoleParts extends Pick<SiteOptions, 'ui' | 'verify' | 'log'> {
+/** The console's dependencies. The console rereads the files on every request. */
+export interface ConsoleParts extends Entrance, Pick<SiteOptions, 'ui' | 'verify' | 'log'> {
   readonly connection: TemporalConnection
   readonly store: Archive
-  readonly login: ConsoleLogin
   readonly files: {
     /** The runbooks without errors, by name. */
     programs(): Promise<ReadonlyMap<string, Program>>

@@ -18,6 +18,8 @@ export interface TemporalOptions {
   readonly environment?: Readonly<Record<string, string>>
   /** The UI port, already reserved by the caller. */
   readonly uiPort?: number
+  /** Serves neither the UI nor the HTTP API, which have no login. The caller may serve a UI on `uiPort`. */
+  readonly grpcOnly?: boolean
   /** How long to wait for the server to respond. The default is 60 s. */
   readonly startTimeoutMs?: number
 }
@@ -42,7 +44,9 @@ export async function startTemporal(options: TemporalOptions) {
       'start-dev',
       `--ip=${LOOPBACK}`,
       `--port=${port}`,
-      `--ui-port=${uiPort}`,
+      ...(options.grpcOnly
+        ? ['--headless', `--dynamic-config-value=${NO_HTTP_API}`]
+        : [`--ui-port=${uiPort}`]),
       `--http-port=${httpPort}`,
       `--metrics-port=${metricsPort}`,
       ...(databaseFile === undefined
@@ -62,6 +66,12 @@ export async function startTemporal(options: TemporalOptions) {
   })
   return { ...server, uiUrl: `http://${LOOPBACK}:${uiPort}`, namespace: 'default' as const }
 }
+
+/**
+ * The HTTP API cannot be turned off, so it accepts only a host name that no request can have.
+ * Source: Temporal, `FrontendHTTPAllowedHosts` in common/dynamicconfig/constants.go; RFC 9110, section 7.2.
+ */
+const NO_HTTP_API = 'frontend.httpAllowedHosts=["/"]'
 
 /**
  * By default, the server polls for new tasks at most 20 times a second, so consecutive steps take 50 ms each.

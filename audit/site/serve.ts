@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { createServer, type RequestListener } from 'node:http'
+import { createServer, type RequestListener, type ServerOptions } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Archive } from '../record/archive.ts'
 import { createSite, type SiteOptions } from './site.ts'
@@ -19,8 +19,13 @@ interface ServeOptions extends SiteOptions {
 export const serveSite = ({ store, port, host, ...options }: ServeOptions): Promise<Served> =>
   serveListener(createSite(store, options), port, host)
 
-export async function serveListener(listener: RequestListener, port: number, host = '127.0.0.1') {
-  const server = createServer({ requestTimeout: 30_000, keepAliveTimeout: 5000 }, listener)
+export async function serveListener(
+  listener: RequestListener,
+  port: number,
+  host = '127.0.0.1',
+  limits: Pick<ServerOptions, 'maxHeaderSize'> = {},
+) {
+  const server = createServer({ requestTimeout: 30_000, keepAliveTimeout: 5000, ...limits }, listener)
   await once(server.listen(port, host), 'listening')
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it listens on a port
   const { address, family, port: taken } = server.address() as AddressInfo

@@ -1,9 +1,10 @@
 import { optionsToFillIn } from '../../dsl/program/run-options.ts'
 import { type Command, UsageError } from '../command.ts'
-import { withConnection } from '../connection.ts'
+import { withConnection, withLoginLinks } from '../connection.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 import { loadLocalRunbook } from '../files/runbook-files.ts'
+import { joinedUp } from '../home.ts'
 
 export const link: Command = {
   name: 'link',
@@ -12,7 +13,8 @@ export const link: Command = {
   details: `For a runbook, prints a link to the start form and the input to paste into it (a link cannot carry the input). For a
 run, prints links to its page and to the start form with the same input.
 
-The UI address is $QUORATE_TEMPORAL_UI if set, otherwise that of \`quorate up\` or Temporal Cloud.`,
+The UI address is $QUORATE_TEMPORAL_UI if set, otherwise that of \`quorate up\` or Temporal Cloud. With
+\`quorate up --inventory\`, the links contain your login token, so do not share them.`,
   flags: inputFlags,
   positionals: { min: 1, max: 1 },
   async run(invocation) {
@@ -23,8 +25,8 @@ The UI address is $QUORATE_TEMPORAL_UI if set, otherwise that of \`quorate up\` 
     const isRunbook = names.includes(name)
     if (isRunbook && Object.keys(inputs).length > 0)
       await requireValidInputs(name, inputs, { environment, terminal })
-    return withConnection(invocation, async (connection) => {
-      const { ui, address } = connection
+    return withConnection({ environment }, async (connection) => {
+      const { ui, address } = withLoginLinks(connection, joinedUp(environment))
       if (ui === undefined)
         throw new UsageError(
           `Could not determine the Temporal UI address for ${address}. Set QUORATE_TEMPORAL_UI, for example to http://localhost:8233.`,

@@ -34,13 +34,16 @@ users log in and the console signs on their behalf. See \`quorate docs console\`
     // Load these now to report errors early and keep the first page fast.
     await Promise.all([files.inventory(), files.policy(), files.programs()])
     const { createConsole } = await import('../../console/console.ts')
+    const { logoutsInTemporal } = await import('../logouts.ts')
     const { serveListener } = await import('../../audit/site/serve.ts')
     const base = setting(environment, 'QUORATE_TEMPORAL_UI')?.trim() ?? joinedUp(environment)?.uiUrl
     return withRecord(invocation, (store) =>
       withConnection({ environment }, async (connection) => {
         const ui = base === undefined ? {} : { ui: { base: pageUrl(base), namespace: connection.namespace } }
         const { login } = entry
-        const listener = createConsole({ connection, store, files, verify, login, log: terminal.err, ...ui })
+        const log = terminal.err
+        const logouts = 'token' in entry ? entry.logouts : logoutsInTemporal(connection, log)
+        const listener = createConsole({ connection, store, files, verify, login, logouts, log, ...ui })
         const site = await serveListener(listener, port, host).catch((error: unknown) => {
           throw listenError(error, port)
         })

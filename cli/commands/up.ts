@@ -16,11 +16,11 @@ import { argvText } from '../../dsl/util/argv-text.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { withConnection } from '../connection.ts'
 import { localEnvironment, resolveLocalWorkspace, flagsFor } from '../stack/local-place.ts'
-import { announceUp, homeDirectory, readUp, type Up, type UpChat } from '../home.ts'
+import { announceUp, homeDirectory, loginLink, readUp, type Up, type UpChat } from '../home.ts'
 import { withInterrupt } from '../interrupt.ts'
 import type { Stack } from '../stack/stack.ts'
 import type { StackChat } from '../stack/chat.ts'
-import { catalogueId, runPage } from '../../views/pages/run-page.ts'
+import { catalogueId, runPage, runsPage } from '../../views/pages/run-page.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { choiceOf, integerOf } from '../flag-values.ts'
 
@@ -35,7 +35,7 @@ find them automatically. Each start creates a fresh lab; finished runs and the a
 $XDG_STATE_HOME/quorate or ~/.quorate.
 
 With --inventory, no lab is started: the worker manages your hosts, and active runs and schedules resume on the next start. These
-are the same servers that \`quorate run --local\` uses.`,
+are the same servers that \`quorate run --local\` uses. Their sites require the token in the printed links.`,
   flags: {
     inventory: { value: 'FILE', help: 'manage the hosts in this inventory instead of a lab' },
     etcd: etcdFlag,
@@ -231,10 +231,11 @@ function tryNext(environment: NodeJS.ProcessEnv, up: Up): string {
   const { etcd, upgrade, next, others = [], chat } = up
   const home = setting(environment, 'QUORATE_HOME')
   const more = others.length === 0 ? '' : `, ${others.join(', ')} with one member each`
+  const ui = { base: uiUrl, namespace }
   const places = `  Console                  ${consoleLogin ?? 'quorate serve'}
-  Runs in the browser      ${uiUrl}/namespaces/${namespace}/workflows
-  Runbooks in the browser  ${runPage({ base: uiUrl, namespace }, catalogueId('quorate'))}
-  Reports in the browser   ${recordUrl ?? 'quorate audit serve'}
+  Runs in the browser      ${loginLink(up, runsPage(ui))}
+  Runbooks in the browser  ${loginLink(up, runPage(ui, catalogueId('quorate')))}
+  Reports in the browser   ${recordUrl === undefined ? 'quorate audit serve' : loginLink(up, recordUrl)}
   Inventory                ${inventory}
   Audit log                ${join(state, 'audit', 'record.db')}`
   const exported = home === undefined ? '' : `  export QUORATE_HOME=${argvText([home])}\n`

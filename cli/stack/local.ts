@@ -140,7 +140,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
   const binary = await interruptible(createBinaryFinder({ onProgress: say }).temporal(), signal)
   say(`Starting Temporal on this machine. Its files are in ${directory}.`)
   const id = `local-${createHash('sha256').update(directory).digest('hex').slice(0, 12)}`
-  const servers = await startServers({ directory, id, binary, runs: 'all', say })
+  const servers = await startServers({ directory, id, binary, runs: 'all', hosts: 'real', environment, say })
   let connection: TemporalConnection | undefined
   let withdraw = (): void => undefined
   try {

@@ -1,12 +1,16 @@
-import { rmSync } from 'node:fs'
+import { chmodSync, rmSync } from 'node:fs'
+import type { RequestListener } from 'node:http'
 import { delimiter, join } from 'node:path'
 import { openStore } from '../../audit/record/open.ts'
-import { serveSite } from '../../audit/site/serve.ts'
+import { serveListener } from '../../audit/site/serve.ts'
+import { createSite } from '../../audit/site/site.ts'
+import { behindLogin } from '../../console/behind-login.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { endMarked, markEnvironment } from '../../lab/marker.ts'
 import type { TemporalBinary } from '../../lab/programs/binaries.ts'
-import { startTemporal, type TemporalServer } from '../../lab/temporal.ts'
+import { startTemporal, type TemporalOptions, type TemporalServer } from '../../lab/temporal.ts'
 import { attributeNames } from '../../worker/monitoring/search-attributes.ts'
+import { loginByToken } from '../console.ts'
 import { directoriesIn } from '../files/directories-in.ts'
 import type { Up } from '../home.ts'
 import { prepareKeptRuns, reservePagePorts } from './runs.ts'
@@ -17,6 +21,7 @@ import {
   type WorkerProcess,
 } from './worker-process.ts'
 import { startConsole } from './console.ts'
+import { createTemporalUi, uiLimits } from './temporal-ui.ts'
 import type { SigningKey } from '../../client/signing.ts'
 import { makeDirectory } from '../../disk/durable.ts'
 
@@ -28,6 +33,10 @@ export interface ServersOptions {
   readonly binary: TemporalBinary
   /** Which runs from earlier sessions to retain. */
   readonly runs: 'none' | 'ended' | 'all'
+  /** For real hosts, every site requires the token. In a lab, only the console does. */
+  readonly hosts: 'real' | 'lab'
+  /** The settings of the user who logs in with the token. */
+  readonly environment: NodeJS.ProcessEnv
   readonly say: (line: string) => void
 }
 
@@ -44,20 +53,25 @@ interface Stoppable {
 }
 
 /** Starts Temporal and the audit log pages. On failure, stops everything that it started. */
-export async function startServers({ directory, id, binary, runs, say }: ServersOptions) {
+export async function startServers({ directory, id, binary, runs, hosts, say, ...user }: ServersOptions) {
+  const isPrivate = hosts === 'real'
+  const { token, ...entrance } = loginByToken(user.environment, directory)
+  // Temporal and the worker create their databases and logs with the default mode.
+  if (isPrivate) chmodSync(directory, 0o700)
+  const protect = (site: RequestListener) => (isPrivate ? behindLogin(entrance, site) : site)
   const marks = { temporal: { lab: `${id}-temporal` }, worker: { lab: id, host: 'worker' } }
   // The servers of a killed command take seconds to exit, and two servers must not share a database.
   await Promise.all([endMarked(marks.worker), endMarked(marks.temporal, 5000)])
   const pages = await reservePagePorts(directory)
   const [uiPort = 0, sitePort = 0, consolePort = 0] = pages.ports
-  const started: Partial<Record<'temporal' | 'watch' | 'site' | 'console', Stoppable>> = {}
+  const started: Partial<Record<'temporal' | 'ui' | 'watch' | 'site' | 'console', Stoppable>> = {}
   let worker: WorkerProcess | undefined
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> =>
     (stopped ??= (async () => {
       // Stop the worker first, so that it does not log errors about the other servers.
       await Promise.all([worker?.stop(), started.watch?.stop(), started.console?.stop()])
-      await started.site?.stop()
+      await Promise.all([started.site?.stop(), started.ui?.stop()])
       await started.temporal?.stop()
       pages.release()
     })())
@@ -67,18 +81,24 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
     if (runs === 'none') rmSync(database, { recursive: true, force: true })
     if (runs !== 'all') rmSync(join(directory, 'worker.log'), { force: true })
     makeDirectory(database)
-    const temporal = (started.temporal = await startTemporal({
+    const program = {
       binary: binary.path,
+      environment: markEnvironment(marks.temporal),
+      startTimeoutMs: READY_WITHIN_MS,
+    }
+    const temporal = (started.temporal = await startTemporal({
+      ...program,
       logFile: join(database, 'temporal.log'),
       databaseFile: join(database, 'temporal.db'),
       searchAttributes: attributeNames,
-      environment: markEnvironment(marks.temporal),
       uiPort,
-      startTimeoutMs: READY_WITHIN_MS,
+      grpcOnly: isPrivate,
     }))
+    if (isPrivate)
+      started.ui = await startUi(temporal, { ...program, logFile: join(database, 'ui.log') }, uiPort, protect)
     if (runs !== 'none') await prepareKeptRuns(temporal.address, runs)
     const record = join(directory, 'audit', 'record.db')
-    const site = (started.site = await startSite(record, sitePort, temporal))
+    const site = (started.site = await startSite(record, sitePort, temporal, protect))
     const consoleUrl = `http://127.0.0.1:${consolePort}/`
     started.watch = watchTemporal(temporal, say)
     return {
@@ -90,18 +110,21 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
       recordUrl: site.url,
       /** The console starts with the worker. */
       consoleUrl,
+      /** Set if the audit log pages and the Temporal UI require the console's token. */
+      token: isPrivate ? token : undefined,
       /** Starts the worker and returns the console login link. */
       async startWorker({ environment, owner, ...options }: WorkerStart): Promise<string> {
         const { address, namespace, uiUrl } = temporal
         const up = { address, namespace, uiUrl, inventory: options.inventory, state: directory }
-        const { token } = (started.console = await startConsole({
+        started.console = await startConsole({
           up,
           port: consolePort,
           store: site.store,
+          entrance,
           environment,
           owner,
           log: say,
-        }))
+        })
         worker = await startWorkerProcess({
           ...options,
           directory,
@@ -130,7 +153,7 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
 /** Returns the details that other commands need in order to use the servers started by this process. */
 export function announcement(
   command: Up['command'],
-  { temporal, directory, recordUrl, consoleUrl }: ServersInUse,
+  { temporal, directory, recordUrl, consoleUrl, token }: ServersInUse,
   inventory: string,
   environment: NodeJS.ProcessEnv,
 ): Up {
@@ -147,6 +170,7 @@ export function announcement(
     state: directory,
     recordUrl,
     consoleUrl,
+    ...(token !== undefined && { token }),
     ...(runbooks !== '' && { runbooks }),
     ...(actions !== '' && { actions }),
   }
@@ -155,11 +179,24 @@ export function announcement(
 /** Makes the paths in a list absolute, because other commands run in other directories. */
 const absoluteList = (list = ''): string => directoriesIn(list).join(delimiter)
 
+type Protect = (site: RequestListener) => RequestListener
+
+async function startUi({ address }: TemporalServer, empty: TemporalOptions, port: number, protect: Protect) {
+  const ui = createTemporalUi(address, empty)
+  const { close } = await serveListener(protect(ui.listener), port, undefined, uiLimits)
+  return { stop: () => close().then(ui.stop) }
+}
+
 /** Serves the audit log pages. Creates the audit log if the worker has not done so yet. */
-async function startSite(record: string, port: number, { uiUrl: base, namespace }: TemporalServer) {
+async function startSite(
+  record: string,
+  port: number,
+  { uiUrl: base, namespace }: TemporalServer,
+  protect: Protect,
+) {
   await (await openStore(record)).close()
   const store = await openStore(record, { readOnly: true })
-  const { url, close } = await serveSite({ store, port, ui: { base, namespace } })
+  const { url, close } = await serveListener(protect(createSite(store, { ui: { base, namespace } })), port)
   return { url, store, stop: () => close().then(() => store.close()) }
 }
 

@@ -46,7 +46,15 @@ export async function startStack(options: StackOptions) {
   })
   const more = clusters === 1 ? '' : `, ${clusters - 1} single-member cluster(s)`
   say(`Starting three etcd ${version} members and a spare host${more}, Temporal and a worker …`)
-  const starting = startServers({ directory, id: lab.id, binary, runs: keepsRuns ? 'ended' : 'none', say })
+  const starting = startServers({
+    directory,
+    id: lab.id,
+    binary,
+    runs: keepsRuns ? 'ended' : 'none',
+    hosts: 'lab',
+    environment,
+    say,
+  })
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> =>
     (stopped ??= (async () => {

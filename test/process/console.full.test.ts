@@ -12,7 +12,7 @@ import { accessibilityProblems, browserPath, launchBrowser, shot, sideBySide } f
 import { quorateProcess } from '../support/cli-process.ts'
 import { otherClient } from '../support/keys.ts'
 import { setBackup } from '../support/object-store.ts'
-import { eventually } from '../support/until.ts'
+import { eventually, until } from '../support/until.ts'
 import { type ServerProcess, serverProcess, startWorld, type World } from '../support/world.ts'
 
 const asks = `runbook: 1
@@ -44,6 +44,7 @@ outputs:
   let lease: PortLease
   let url: string
   let settings: Record<string, string>
+  let login: Record<string, string>
   const phone = { viewport: { width: 390, height: 844 } }
 
   async function start(
@@ -97,9 +98,9 @@ outputs:
   }
 
   /** Sends a request that no console page would send. Returns the status code. */
-  const post = (path: string, headers: Record<string, string>, body: string) =>
+  const post = (path: string, headers: Record<string, string>, body: string, at = url) =>
     new Promise<number | undefined>((done, fail) => {
-      request(`${url}${path}`, { method: 'POST', headers }, (answer) => done(answer.resume().statusCode))
+      request(`${at}${path}`, { method: 'POST', headers }, (answer) => done(answer.resume().statusCode))
         .on('error', fail)
         .end(body)
     })
@@ -107,7 +108,7 @@ outputs:
     (await page.context().cookies()).map(({ name, value }) => `${name}=${value}`).join('; ')
 
   beforeAll(async () => {
-    lease = await allocatePorts(3)
+    lease = await allocatePorts(4)
     const [port, providerPort] = lease.ports
     url = `http://127.0.0.1:${port}`
     const policy = {
@@ -138,7 +139,7 @@ outputs:
     ])
     setBackup(world.lab.inventory, { host: 'h4', directory: join(directory, 'vault'), continuous: true })
     settings = { ...world.environment, QUORATE_HOME: join(directory, 'home') }
-    const login = {
+    login = {
       QUORATE_OIDC_ISSUER: `http://127.0.0.1:${providerPort}`,
       QUORATE_OIDC_CLIENT_ID: 'console',
       QUORATE_OIDC_CLIENT_SECRET: 'of the test',
@@ -316,6 +317,24 @@ outputs:
 
   test('neither a name nor a group gives a role that the console may not vouch for', async () => {
     expect(await textOf(await logIn('eve'))).toContain('not in any group that has a role in the policy')
+  })
+
+  test('a copy of the cookie is dead after a logout, also on a second console', async () => {
+    await serve('second', lease.ports[3], { ...settings, ...login, QUORATE_KEY: keyFile })
+    const page = await logIn('bob')
+    const [copy, other] = [await cookieOf(page), await cookieOf(await logIn('bob'))]
+    // A user who is logged in gets as far as the missing page.
+    const statuses = (cookie: string) =>
+      Promise.all(
+        [url, `http://127.0.0.1:${lease.ports[3]}`].map((at) =>
+          post('/none', { cookie, origin: url, host: new URL(url).host }, '', at),
+        ),
+      )
+    expect(await statuses(copy)).toEqual([404, 404])
+    await button(page, 'Log out bob').click()
+    await until('the logout', async () => !(await cookieOf(page)).includes('-session='))
+    expect(await statuses(copy)).toEqual([401, 401])
+    expect(await statuses(other)).toEqual([404, 404])
   })
 
   test('without a login it listens only on loopback, for the holder of its token', async () => {

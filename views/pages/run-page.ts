@@ -34,12 +34,12 @@ export const catalogueId = (taskQueue: string): string => `${taskQueue}-START-HE
 export const reportPage = (base: string, run: string): string =>
   `${base.replace(/\/+$/, '')}/runs/${encodeURIComponent(run)}`
 
-/** The console URL of a run or of a runbook's form. If `base` is "", the result is just a path. */
+/** The console URL of a run or of a runbook's form. If `base` is "", the result is just a path. Its query is kept. */
 export const consolePage = (
   base: string,
   kind: 'live' | 'runbooks' | 'plans' | 'clusters',
   name: string,
-): string => `${base.replace(/\/+$/, '')}/${kind}/${encodeURIComponent(name)}`
+): string => base.replace(/\/*(\?.*)?$/, (_, query = '') => `/${kind}/${encodeURIComponent(name)}${query}`)
 
 /** A Temporal query clause that excludes helper workflows, such as locks, from a list of runs. */
 export const withoutHelpers = [

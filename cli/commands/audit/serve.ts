@@ -12,14 +12,17 @@ import { trustFlags, readTrustFlags } from './verify.ts'
 
 export const serve: Command = {
   name: 'audit serve',
-  usage: '[--port N] [--host ADDRESS --name NAME] [--key FILE] [--anchors FILE]',
+  usage: '[--port N] [--name NAME] [--user-header HEADER [--host ADDRESS]] [--key FILE] [--anchors FILE]',
   summary: 'serve the audit log over HTTP until Ctrl-C',
   details: `The pages are read-only. There is no authentication, so the server listens on localhost only. To share them, put an authenticating reverse
 proxy in front and pass its host name as --name. With --user-header, each user sees only the runs
 for which the policy grants them \`look\`.`,
   flags: {
     port: { value: 'N', help: 'the port (default 8234); 0 picks a free port' },
-    host: { value: 'ADDRESS', help: 'listen on this address instead of 127.0.0.1' },
+    host: {
+      value: 'ADDRESS',
+      help: 'listen on this address instead of 127.0.0.1; beyond loopback, requires --user-header',
+    },
     name: { multiple: true, value: 'NAME', help: 'accept requests for this host name; can be repeated' },
     'user-header': {
       value: 'HEADER',
@@ -31,9 +34,13 @@ for which the policy grants them \`look\`.`,
   async run(invocation) {
     const { flags, terminal, environment, print } = invocation
     const port = portOf(flags, 8234)
-    const host = flags.text('host')
-    const verify = await readTrustFlags(flags)
+    const host = bareAddress(flags.text('host') ?? '127.0.0.1')
     const header = flags.text('user-header')?.toLowerCase()
+    if (header === undefined && !isLoopback(host))
+      throw new UsageError(
+        `Cannot listen on ${host}: anyone who reaches that address could read the audit log. Remove --host, or put an authenticating proxy in front and pass --user-header. See "Keep the audit site on loopback" in CHANGELOG.md.`,
+      )
+    const verify = await readTrustFlags(flags)
     if (header !== undefined) await readViewer(environment, '')
     const up = readUp(homeDirectory(environment))
     return withRecord(invocation, async (store) => {
@@ -41,6 +48,7 @@ for which the policy grants them \`look\`.`,
       const site = await serveSite({
         store,
         port,
+        host,
         verify,
         names: flags.texts('name'),
         log: terminal.err,
@@ -48,15 +56,14 @@ for which the policy grants them \`look\`.`,
           viewer: async ({ headers: { [header]: user } }) =>
             typeof user === 'string' && user !== '' ? readViewer(environment, user) : undefined,
         }),
-        ...(host !== undefined && { host: bareAddress(host) }),
         ...(up !== undefined && { ui: { base: up.uiUrl, namespace: up.namespace } }),
       }).catch((error: unknown) => {
         throw listenError(error, port)
       })
       print({ url: site.url }, `Audit log: ${site.url}`)
-      if (!isLoopback(new URL(site.url).hostname))
+      if (!isLoopback(host))
         terminal.err(
-          'Warning: this address is reachable from other machines, and there is no authentication. Put an authenticating proxy in front (see docs/how-to/deploy.md).',
+          `Warning: anyone who reaches this address can name any user in ${header}. Let only the proxy reach it (see docs/how-to/deploy.md).`,
         )
       await untilInterrupted()
       await site.close()
