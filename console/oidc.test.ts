@@ -18,11 +18,32 @@ import { oidcLogin } from './oidc.ts'
  */
 interface Model {
   readonly scopes: Readonly<Record<string, object>>
+  /** Scopes that discovery lists, but that this client may not request. */
+  readonly ofOtherClients?: readonly string[]
+  readonly path?: string
   readonly hasNoLogout?: true
 }
 
 const guid = '6f1c0a52-93d4-4b7e-8a11-0c2d5e7f9b30'
 const models: Readonly<Record<string, Model>> = {
+  // As seen with Keycloak 26.0.7, in a realm where another client has the scope `groups`.
+  Keycloak: {
+    scopes: {
+      openid: { groups: ['sre'] },
+      profile: { preferred_username: 'ada' },
+      email: { email: 'ada@corp.com', email_verified: false },
+    },
+    ofOtherClients: ['groups'],
+    path: '/realms/corp',
+  },
+  'Keycloak without the scope email': {
+    scopes: { openid: {}, profile: { preferred_username: 'ada' }, groups: { groups: ['sre'] } },
+    ofOtherClients: ['email'],
+  },
+  'Keycloak without the scope profile': {
+    scopes: { openid: {} },
+    ofOtherClients: ['profile', 'email', 'groups'],
+  },
   // https://learn.microsoft.com/entra/identity-platform/id-token-claims-reference
   Entra: {
     scopes: {
@@ -65,23 +86,26 @@ const manual = readFileSync(join(__dirname, '../docs/how-to/login.md'), 'utf8')
 const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
 const [clientId, clientSecret] = ['12-ab.apps.example', 'S-e_c.r~t']
 
-async function startProvider({ scopes, hasNoLogout }: Model, changes: object) {
+async function startProvider(
+  { scopes, ofOtherClients = [], path = '', hasNoLogout }: Model,
+  changes: object,
+) {
   const server = createServer((request, response) => {
     void request.toArray().then((body) => {
       const answer =
-        request.url === '/token' ? tokensFor(request, new URLSearchParams(body.join(''))) : metadata
+        request.url === `${path}/token` ? tokensFor(request, new URLSearchParams(body.join(''))) : metadata
       return response
         .writeHead('error' in answer ? 400 : 200, { 'content-type': 'application/json', connection: 'close' })
         .end(JSON.stringify(answer))
     })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`
   const metadata = {
     issuer,
     authorization_endpoint: `${issuer}/authorize`,
     token_endpoint: `${issuer}/token`,
-    scopes_supported: Object.keys(scopes),
+    scopes_supported: [...Object.keys(scopes), ...ofOtherClients],
     ...(!hasNoLogout && { end_session_endpoint: `${issuer}/logout` }),
   }
   /** The code is the query of the authorization request. */
@@ -91,7 +115,6 @@ async function startProvider({ scopes, hasNoLogout }: Model, changes: object) {
       nonce,
       code_challenge: challenge,
     } = Object.fromEntries(new URLSearchParams(form.get('code') ?? ''))
-    if (scope.split(' ').some((one) => !(one in scopes))) return { error: 'invalid_scope' }
     if (headers.authorization !== `Basic ${btoa(`${clientId}:${clientSecret}`)}`)
       return { error: 'invalid_client' }
     if (
@@ -115,12 +138,22 @@ async function startProvider({ scopes, hasNoLogout }: Model, changes: object) {
       id_token: `${signed}.${sign('sha256', Buffer.from(signed), privateKey).toString('base64url')}`,
     }
   }
-  return { issuer, server }
+  /** Returns the path to which the provider sends the user back. */
+  function authorize(url: string): string {
+    const { search, searchParams } = new URL(url)
+    const isValid = searchParams
+      .get('scope')
+      ?.split(' ')
+      .every((one) => one in scopes)
+    const result = isValid ? `code=${encodeURIComponent(search)}` : 'error=invalid_scope'
+    return `/login/callback?state=${searchParams.get('state')}&${result}`
+  }
+  return { issuer, server, authorize }
 }
 
 /** Starts a login in two tabs, and completes the first. */
-async function logIn(provider: string, changes = {}) {
-  const { issuer, server } = await startProvider(models[provider] ?? { scopes: {} }, changes)
+async function logIn(provider: string, changes = {}, claims = {}) {
+  const { issuer, server, authorize } = await startProvider(models[provider] ?? { scopes: {} }, changes)
   const documented = (name: string) =>
     new RegExp(`^\\| ${provider} .*QUORATE_OIDC_${name}=(\\w+)`, 'm').exec(manual)?.[1]
   const login = oidcLogin({
@@ -131,6 +164,7 @@ async function logIn(provider: string, changes = {}) {
     scopes: undefined,
     nameClaim: documented('NAME_CLAIM') ?? 'preferred_username',
     groupsClaim: documented('GROUPS_CLAIM') ?? 'groups',
+    ...claims,
     sessionMs: 600_000,
     keyFile: join(directory, 'key.pem'),
     signer: 'console',
@@ -151,13 +185,13 @@ async function logIn(provider: string, changes = {}) {
     return String(answer?.headers?.['location'])
   }
   try {
-    const { search, searchParams } = new URL(follow(await login.challenge(request('/first'))))
+    let result = follow(await login.challenge(request('/first')))
     follow(await login.challenge(request('/second')))
-    const callback = request(
-      `/login/callback?state=${searchParams.get('state')}&code=${encodeURIComponent(search)}`,
-    )
-    const parsed = parseRequest(callback)
-    const result = follow(parsed && (await login.answer(callback, parsed)))
+    for (let visits = 0; result.startsWith(issuer) && visits < 4; visits++) {
+      const callback = request(authorize(result))
+      const parsed = parseRequest(callback)
+      result = follow(parsed && (await login.answer(callback, parsed)))
+    }
     const endsSession = (await login.logoutUrl?.(request('/')))?.includes('id_token_hint') ?? false
     return { result, name: login.cookies.read(request('/'), 'session', session)?.name, endsSession }
   } finally {
@@ -166,11 +200,15 @@ async function logIn(provider: string, changes = {}) {
 }
 
 test.each([
+  ['Keycloak', {}, 'ada'],
+  ['Keycloak', { preferred_username: 'ada@corp.com', email_verified: true }, 'ada@corp.com'],
+  ['Keycloak without the scope email', {}, 'ada'],
   ['Entra', {}, guid],
   ['Okta', {}, 'ada@corp.com'],
   ['Okta', { preferred_username: '104711@corp.com' }, '104711'],
   ['Google', {}, 'ada@corp.com'],
   ['Authentik', {}, 'ada'],
+  ['Authentik', { preferred_username: 'a@corp.com' }, 'a@corp.com'],
   ['Authentik', { preferred_username: '104711' }, '104711'],
 ])('%s with %j logs in %s', async (provider, changes, name) => {
   expect(await logIn(provider, changes)).toEqual({
@@ -181,6 +219,9 @@ test.each([
 })
 
 test.each([
+  ['Keycloak', { preferred_username: 'ada@corp.com' }, /not verified.*ada@corp.com/],
+  ['Keycloak without the scope profile', {}, /invalid_scope/],
+  ['Authentik', { email: 'ada@corp.com', groups: ['ada@corp.com'] }, /not verified/],
   ['Google', { email_verified: false }, /not verified.*ada@corp.com/],
   ['Google', { email: 'ada@elsewhere.com' }, /has: ada@elsewhere.com/],
   ['Entra', { groups: undefined, _claim_names: { groups: 'src1' } }, /too many groups/],
@@ -192,3 +233,13 @@ test.each([
     name: undefined,
   })
 })
+
+test.each([{ nameClaim: 'email' }, { groupsClaim: 'email' }, { nameClaim: 'mail' }])(
+  'an address that Authentik has not verified is refused with %j',
+  async (claims) => {
+    expect(await logIn('Authentik', { email: 'ada@corp.com', mail: 'ada@corp.com' }, claims)).toMatchObject({
+      result: expect.stringMatching(/not verified/),
+      name: undefined,
+    })
+  },
+)

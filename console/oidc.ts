@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http'
 import * as openid from 'openid-client'
 import { z } from 'zod'
 import { errorPage } from '../audit/site/frame.ts'
@@ -26,7 +27,13 @@ export interface OidcSettings {
   readonly policy: () => Promise<Policy | undefined>
 }
 
-const begun = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), path: z.string() })
+const begun = z.object({
+  state: z.string(),
+  nonce: z.string(),
+  verifier: z.string(),
+  path: z.string(),
+  rejected: z.number(),
+})
 
 const mostLogins = 7
 const loginCookie = (state = ''): string => `login.${state.slice(0, 8)}`
@@ -58,49 +65,54 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
       'Login failed',
       `${issuer.host}: ${whyFailed(error)}. In an emergency, use \`quorate\` with a personal key.`,
     )
+  const scopesOf = (known: openid.Configuration): readonly string[] =>
+    settings.scopes === undefined
+      ? defaultScopes(settings, known.serverMetadata().scopes_supported)
+      : [settings.scopes]
+  /** Sends the user to the provider. `rejected` counts the requests whose scopes it has rejected. */
+  async function begin(request: IncomingMessage, path: string, rejected: number) {
+    const [state, nonce, verifier] = [
+      openid.randomState(),
+      openid.randomNonce(),
+      openid.randomPKCECodeVerifier(),
+    ]
+    const code_challenge = await openid.calculatePKCECodeChallenge(verifier)
+    const asked = {
+      redirect_uri: callback.href,
+      state,
+      nonce,
+      code_challenge,
+      code_challenge_method: 'S256',
+    }
+    // Each tab has its own cookie. The oldest are removed, because browsers send them all with every request.
+    const stored = [
+      ...cookies
+        .names(request, 'login.')
+        .slice(0, -mostLogins)
+        .map((name) => cookies.write(name, null, 0)),
+      cookies.write(loginCookie(state), { state, nonce, verifier, path, rejected }, 15 * 60_000),
+    ]
+    return discover().then(
+      (known) => {
+        const scope = scopesOf(known)[rejected] ?? ''
+        return redirect(openid.buildAuthorizationUrl(known, { ...asked, scope }).href, ...stored)
+      },
+      (error: unknown) => failed(503, error),
+    )
+  }
   return {
     cookies,
     originOf: (host) => (host.toLowerCase() === url.host ? url.origin : undefined),
-    async challenge(request) {
-      const [state, nonce, verifier] = [
-        openid.randomState(),
-        openid.randomNonce(),
-        openid.randomPKCECodeVerifier(),
-      ]
-      const code_challenge = await openid.calculatePKCECodeChallenge(verifier)
-      const asked = {
-        redirect_uri: callback.href,
-        state,
-        nonce,
-        code_challenge,
-        code_challenge_method: 'S256',
-      }
-      // Each tab has its own cookie. The oldest are removed, because browsers send them all with every request.
-      const stored = [
-        ...cookies
-          .names(request, 'login.')
-          .slice(0, -mostLogins)
-          .map((name) => cookies.write(name, null, 0)),
-        cookies.write(
-          loginCookie(state),
-          { state, nonce, verifier, path: (request.url ?? '/').slice(0, 600) },
-          15 * 60_000,
-        ),
-      ]
-      return discover().then(
-        (known) => {
-          const scope = settings.scopes ?? defaultScopes(settings, known.serverMetadata().scopes_supported)
-          return redirect(openid.buildAuthorizationUrl(known, { ...asked, scope }).href, ...stored)
-        },
-        (error: unknown) => failed(503, error),
-      )
-    },
+    challenge: (request) => begin(request, (request.url ?? '/').slice(0, 600), 0),
     async answer(request, { path, query }, person) {
       if (`/${path.join('/')}` !== callback.pathname) return undefined
       const login = cookies.read(request, loginCookie(query.text('state')), begun)
       if (login === undefined) return errorPage(400, 'The login attempt has expired', 'Open the page again.')
       if (person) return redirect(sameSitePath(login.path), cookies.write(loginCookie(login.state), null, 0))
       try {
+        const rejected = login.rejected + 1
+        if (query.text('error') === 'invalid_scope' && rejected < scopesOf(await discover()).length)
+          return await begin(request, login.path, rejected)
         const { name, groups, token } = await readPerson(
           await discover(),
           new URL(request.url ?? '', url),
