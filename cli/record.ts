@@ -1,20 +1,11 @@
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import type { Archive } from '../audit/record/archive.ts'
-import type { RunRow, Verification } from '../audit/record/store.ts'
+import type { RunRow } from '../audit/record/store.ts'
 import type { SealKey } from '../audit/verify/seal-key.ts'
 import { closeAfter } from '../dsl/util/attempt.ts'
-import {
-  type Invocation,
-  NoAuditLog,
-  NotInAuditLog,
-  UsageError,
-  type ExitCode,
-  exitCodes,
-  setting,
-} from './command.ts'
+import { type Invocation, NoAuditLog, NotInAuditLog, UsageError, setting } from './command.ts'
 import { stateDirectory, homeDirectory } from './home.ts'
-import { plainLine, type Terminal } from './view/terminal.ts'
 
 /** The flag shared by all commands that read the audit log. */
 export const recordFlag = {
@@ -46,10 +37,14 @@ export async function withRecord<Answer>(
   return closeAfter(await openStore(place, { readOnly: !write }), use)
 }
 
-const isDatabase = (place: string): boolean => /^postgres(ql)?:/.test(place)
+export const isDatabase = (place: string): boolean => /^postgres(ql)?:/.test(place)
 
 /** Returns the audit log's file or database URL: `--record`, `$QUORATE_AUDIT`, or the local worker's audit log. */
-function recordPlace(given: string | undefined, environment: NodeJS.ProcessEnv, mayBeOfLab = true): string {
+export function recordPlace(
+  given: string | undefined,
+  environment: NodeJS.ProcessEnv,
+  mayBeOfLab = true,
+): string {
   const named = given ?? setting(environment, 'QUORATE_AUDIT')
   if (named !== undefined) return isDatabase(named) ? named : resolve(named)
   const own = join(localRecord(environment), 'record.db')
@@ -66,10 +61,10 @@ const localRecord = (environment: NodeJS.ProcessEnv): string => join(stateDirect
  * Returns the path of the audit log's signing key: `$QUORATE_AUDIT_KEY`, otherwise `seal.pem` next to the audit log. If
  * the audit log is in Postgres, the key is in the state directory.
  */
-function sealKeyFile({ flags, environment }: Pick<Invocation, 'flags' | 'environment'>): string {
+export function sealKeyFile({ flags, environment }: RecordChoice): string {
   const own = setting(environment, 'QUORATE_AUDIT_KEY')
   if (own !== undefined) return resolve(own)
-  const place = recordPlace(flags.text('record'), environment)
+  const place = recordPlace(flags?.text('record'), environment)
   return join(isDatabase(place) ? localRecord(environment) : dirname(place), 'seal.pem')
 }
 
@@ -103,15 +98,3 @@ export async function findRecorded(store: Archive, text: string): Promise<RunRow
 }
 
 const mostCompared = 200
-
-/** Verifies a run's audit log, prints any tampering and returns the matching exit code. */
-export async function checkRecorded(terminal: Terminal, store: Archive, run: string): Promise<ExitCode> {
-  const { verifyRun } = await import('../audit/verify/verify-one.ts')
-  return reportTampering(terminal, await verifyRun(store, run))
-}
-
-/** Prints any tampering found in a run's audit log and returns the matching exit code. */
-export function reportTampering(terminal: Terminal, { ok, wrong }: Verification) {
-  for (const { message } of wrong) terminal.err(`FAILED: ${plainLine(message)}`)
-  return ok ? exitCodes.done : exitCodes.failed
-}

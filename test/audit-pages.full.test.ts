@@ -42,7 +42,7 @@ withBrowser('the record in a browser', () => {
       await seal(store, run, key)
     }
     for (let number = 0; number < 12; number += 1) await store.append(defragmented(number))
-    site = await serveSite({ store, port: 0 })
+    site = await serveSite({ store, port: 0, verify: { trusted: [key.publicKey] } })
     browser = await launchBrowser()
   })
   afterAll(async () => {

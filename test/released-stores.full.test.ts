@@ -106,7 +106,7 @@ test.each([
   for await (const { text } of bundle.eventRows(bundle.run ?? '')) builder.add(JSON.parse(String(text)))
   const report = builder.report(await verify(bundle))
   const { recovery, cluster, margin = [], answer, verification } = report ?? {}
-  expect(verification?.ok).toBe(true)
+  expect(verification?.wrong).toEqual([])
   expect(recovery?.stopped.earliestMs).toBeLessThan(lostMs)
   expect(recovery?.stopped.latestMs).toBeGreaterThan(lostMs)
   expect(recovery?.source?.kind).toBe(kind)

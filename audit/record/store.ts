@@ -145,6 +145,7 @@ export function activeHold(checkpoints: readonly Checkpoint[]): Checkpoint | und
 
 /** The result of `verify`. */
 export interface Verification {
+  /** True if nothing is `wrong` and all `signers` are trusted. */
   readonly ok: boolean
   readonly events: number
   readonly checkpoints: number
@@ -152,11 +153,14 @@ export interface Verification {
   readonly signers: readonly { readonly fingerprint: string; readonly trusted: boolean }[]
   /** The number of checkpoints that were compared with anchors. */
   readonly anchored: number
-  /** The errors found, in audit log order. Empty if `ok` is true. */
+  /** The errors found, in audit log order. */
   readonly wrong: readonly VerificationFinding[]
   /** Remarks that are not errors, such as a run without a seal or an unknown key. */
   readonly notes: readonly VerificationFinding[]
 }
+
+/** True if no tampering was found, but that proves nothing, because a key is known only from the audit log. */
+export const hasUnknownKey = ({ ok, wrong }: Verification): boolean => !ok && wrong.length === 0
 
 export interface VerificationFinding {
   readonly run?: string

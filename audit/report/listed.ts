@@ -1,6 +1,6 @@
 import type { Recovery } from '../../views/recovery.ts'
 import { type Archive, inSnapshot } from '../record/archive.ts'
-import type { RunRow } from '../record/store.ts'
+import { hasUnknownKey, type RunRow } from '../record/store.ts'
 import type { VerifyOptions } from '../verify/verify.ts'
 import { verifyRun } from '../verify/verify-one.ts'
 import { readRecovery } from './build.ts'
@@ -8,8 +8,10 @@ import { readers } from '../plugins.ts'
 
 /** A run in a list, with additional details that require reading its events. */
 export interface ListedRun extends RunRow {
-  /** Whether the run has been tampered with. Absent if the list has too many events to verify at once. */
+  /** Whether the run has been tampered with. Absent with `unknownKey`, or if the list has too many events to verify. */
   readonly changed?: boolean
+  /** Set if the key of a seal is known only from the audit log. */
+  readonly unknownKey?: true
   /** Set if the audit log lacks steps of the run. */
   readonly incomplete?: true
   readonly recovery?: Recovery | undefined
@@ -41,7 +43,7 @@ async function examineEach(
       : (await store.eventsNamed(row.run, ['record.incomplete'])).length > 0
     listed.push({
       ...row,
-      ...(verified && { changed: !verified.ok }),
+      ...(verified && (hasUnknownKey(verified) ? { unknownKey: true } : { changed: !verified.ok })),
       ...(isIncomplete && { incomplete: true }),
       ...(mayRecover(row) && { recovery: await readRecovery(store, row.run) }),
     })

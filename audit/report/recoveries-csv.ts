@@ -31,6 +31,7 @@ const columns = [
   'lostExact',
   'lostEvidence',
   'restoredKeys',
+  'unknownKey',
 ] as const
 
 /** Formats the rows as RFC 4180 CSV. Without the byte order mark, Excel does not detect UTF-8. */

@@ -12,7 +12,7 @@ import {
   stoppedWording,
   wordingText,
 } from '../../views/recovery.ts'
-import type { RunRow } from '../record/store.ts'
+import { hasUnknownKey, type RunRow } from '../record/store.ts'
 import type { Report } from './model.ts'
 import { acceptedAnswers, approversOf, mayLackDecisions } from './people.ts'
 import { counted, lasted } from './times.ts'
@@ -73,7 +73,8 @@ export function recoveryRow(row: RunRow, kind: RecoveryKind, report: Report, inc
     restoredKeys: report.restored?.keys ?? null,
     outcome: answer.outcome,
     incomplete: incomplete !== undefined,
-    modified: verification ? !verification.ok : null,
+    modified: verification && !hasUnknownKey(verification) ? !verification.ok : null,
+    unknownKey: verification ? hasUnknownKey(verification) : null,
   }
 }
 
@@ -151,6 +152,7 @@ export const approverCell = ({ approvers, incomplete }: RecoveryRow): string =>
 export function flagsOf(row: RecoveryRow): readonly Label[] {
   const flags: readonly (readonly [boolean | null, Label])[] = [
     [row.modified, { sign: '✗', word: 'log modified', tone: 'bad' }],
+    [row.unknownKey, { sign: '!', word: 'unknown key', tone: 'warn' }],
     [row.emergency, { sign: '!', word: 'emergency', tone: 'bad' }],
     [row.overrides.length > 0, { sign: '!', word: 'override', tone: 'warn' }],
     [row.auditBypassed, { sign: '!', word: 'log bypassed', tone: 'warn' }],

@@ -220,7 +220,7 @@ function recordBlocks({ verification, answer, history, counts }: Report): Blocks
   const { program, policy, run } = answer
   const { wrong = [], notes = [], signers = [], anchored } = verification ?? {}
   const keys = signers.map(
-    ({ fingerprint, trusted }) => phrase`${code(fingerprint)} (${own(trusted ? 'trusted' : 'not checked')})`,
+    ({ fingerprint, trusted }) => phrase`${code(fingerprint)} (${own(trusted ? 'trusted' : 'not trusted')})`,
   )
   const copies = history?.executions.map(
     ({ runId, events, blob }) => phrase`${code(runId)}: ${own(counted(events, 'event'))}, ${code(blob)}`,

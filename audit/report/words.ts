@@ -70,13 +70,14 @@ export function gapText({ availability }: RunSummaryFacts): string {
 
 export function verificationLabel(verification: Verification | undefined): Label {
   if (verification === undefined) return { sign: '?', word: 'not verified', tone: 'warn' }
-  const { ok, events, checkpoints, wrong, notes, signers } = verification
-  if (!ok) return { sign: '✗', word: `audit log modified: ${counted(wrong.length, 'finding')}`, tone: 'bad' }
+  const { ok, events, checkpoints, wrong, notes } = verification
+  if (wrong.length > 0)
+    return { sign: '✗', word: `audit log modified: ${counted(wrong.length, 'finding')}`, tone: 'bad' }
   const isIncomplete = notes.some(({ incomplete }) => incomplete)
-  const unchanged = `${isIncomplete ? 'incomplete; ' : ''}${counted(events, 'event')} unchanged, ${counted(checkpoints, 'checkpoint')}`
+  const prefix = isIncomplete ? 'incomplete; ' : ''
+  if (!ok) return { sign: '!', word: `${prefix}not verified: signed by an unknown key`, tone: 'warn' }
+  const unchanged = `${prefix}${counted(events, 'event')} unchanged, ${counted(checkpoints, 'checkpoint')}`
   if (checkpoints === 0) return { sign: '?', word: `${unchanged}: not sealed yet`, tone: 'warn' }
-  if (!signers.some(({ trusted }) => trusted))
-    return { sign: '?', word: `${unchanged}, signed; the key was not checked`, tone: 'warn' }
   const word = `${unchanged}, signed by a trusted key`
   return isIncomplete ? { sign: '!', word, tone: 'warn' } : { sign: '✓', word, tone: 'good' }
 }
@@ -113,11 +114,16 @@ export function cautionsOf(report: Report): readonly string[] {
 
 /** Describes whether a run is sealed. Also flags a run that was modified, is incomplete or was not verified. */
 export function sealText(
-  run: Pick<RunRow, 'sealed' | 'events'> & { readonly changed?: boolean; readonly incomplete?: true },
+  run: Pick<RunRow, 'sealed' | 'events'> & {
+    readonly changed?: boolean
+    readonly unknownKey?: true
+    readonly incomplete?: true
+  },
 ): string {
   const { changed, sealed, events } = run
   if (changed === true) return 'CHANGED'
   const incomplete = run.incomplete ? ', INCOMPLETE' : ''
+  if (run.unknownKey) return `UNKNOWN KEY${incomplete}`
   if (sealed === 0) return `not yet${incomplete}`
   return `${sealed < events ? 'partly' : 'yes'}${changed === undefined ? ', not verified' : ''}${incomplete}`
 }

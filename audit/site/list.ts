@@ -104,7 +104,7 @@ function row(listed: ListedRun): Content {
     <td class="w" data-of="Duration:">
       ${ended === undefined ? '–' : lasted(ended.endedMs - ended.startedMs)}
     </td>
-    <td data-of="Sealed:" class="${changed === true ? 'bad state' : ''}">
+    <td data-of="Sealed:" class="${changed === true ? 'bad state' : listed.unknownKey ? 'warn state' : ''}">
       ${sealText(listed)}${hold === undefined ? '' : `, on hold: ${hold}`}
     </td>
   </tr>`

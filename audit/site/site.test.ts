@@ -231,7 +231,8 @@ describe('the list', () => {
 describe('a run', () => {
   test('is found by its key and its workflow ID', async () => {
     const text = await textOf('/runs/run-a')
-    expect(text).toContain('signed; the key was not checked')
+    expect(text).toContain('not verified: signed by an unknown key')
+    expect(await textOf('/runs?text=0303')).toContain('UNKNOWN KEY')
     expect(text).toContain('http://localhost:8233/namespaces/default/workflows/etcd-replace-member-demo-0303')
     expect(await textOf('/runs/etcd-replace-member-demo-0303')).toContain('run-b')
     expect((await get('/runs/none')).status).toBe(404)
@@ -246,13 +247,15 @@ describe('a run', () => {
     }
     expect(JSON.parse(await textOf('/runs/run-a/report.json'))).toMatchObject({
       v: 1,
-      verification: { ok: true },
+      verification: { ok: false, wrong: [] },
     })
   })
   test('can be downloaded as a valid bundle', async () => {
     const path = join(directory, 'taken.quorate-audit')
     writeFileSync(path, (await get('/runs/run-a/bundle')).body)
-    expect(await verify(await openBundle(path))).toMatchObject({ ok: true, events: replacedMember().length })
+    expect(
+      await verify(await openBundle(path), { trusted: [openSealKey(join(directory, 'seal.pem')).publicKey] }),
+    ).toMatchObject({ ok: true, events: replacedMember().length })
   })
   test('shows its events, and offers blobs only as downloads', async () => {
     const [program] = await all(store.events('run-a'))

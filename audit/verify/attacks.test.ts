@@ -110,11 +110,11 @@ test('an unchanged record is valid, with notes', async () => {
   ])
 })
 
-test('an unchecked key is noted', async () => {
+test('a key that is known only from the log verifies nothing', async () => {
   const said = await after(() => undefined, {})
-  expect(said).toMatchObject({ ok: true, signers: [{ trusted: false }] })
+  expect(said).toMatchObject({ ok: false, wrong: [], signers: [{ trusted: false }] })
   expect(said.notes[0]?.message).toMatch(
-    /Checkpoint 1 is signed with the key [0-9a-f]{64}, but no trusted keys were specified/,
+    /Checkpoint 1 is signed with the key [0-9a-f]{64}, which is known only from the audit log/,
   )
 })
 
@@ -383,8 +383,9 @@ describe('attacks on checkpoints', () => {
     const said = await after(attack)
     expect(said.ok).toBe(false)
     expect(said.wrong[0]?.message).toMatch(/signed with the key [0-9a-f]{64}, which is not trusted/)
-    // Without a trusted key only an anchor reveals it.
-    expect((await after(attack, {})).ok).toBe(true)
+    for (const options of [{}, { isInstalled: (one: string) => one === key.fingerprint }])
+      expect(await after(attack, options)).toMatchObject({ ok: false, signers: [{ trusted: false }] })
+    expect((await after(attack, { ...trusting(), isInstalled: () => true })).ok).toBe(false)
     const anchored = await after(attack, { anchors })
     expect(anchored.wrong[0]?.message).toMatch(/but its anchor specifies the key/)
   })

@@ -12,10 +12,12 @@ import { verifyRun } from './verify-one.ts'
 
 let directory: string
 let store: Archive
+let trust: { trusted: string[] }
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'quorate-one-'))
   store = openSqliteStore(join(directory, 'audit.db'))
   const key = openSealKey(join(directory, 'seal.pem'))
+  trust = { trusted: [key.publicKey] }
   for (const run of ['r1', 'r2']) {
     await record(store, { run, prints: `printed by ${run}\n`.repeat(100) })
     await seal(store, run, key)
@@ -28,7 +30,12 @@ afterAll(async () => {
 })
 
 test('a run is verified with its own checkpoints and blobs', async () => {
-  expect(await verifyRun(store, 'r2')).toMatchObject({ ok: true, events: 6, checkpoints: 1, wrong: [] })
+  expect(await verifyRun(store, 'r2', trust)).toMatchObject({
+    ok: true,
+    events: 6,
+    checkpoints: 1,
+    wrong: [],
+  })
 })
 
 test('a run without a seal has a note', async () => {
@@ -45,8 +52,8 @@ test('a changed event is found in its run and not in another', async () => {
         yield run === 'r2' ? { ...row, text: String(row['text']).replace('"etcd-1"', '"etcd-9"') } : row
     },
   }
-  expect((await verifyRun(changed, 'r1')).ok).toBe(true)
-  const { ok, wrong } = await verifyRun(changed, 'r2')
+  expect((await verifyRun(changed, 'r1', trust)).ok).toBe(true)
+  const { ok, wrong } = await verifyRun(changed, 'r2', trust)
   expect([ok, wrong[0]?.run]).toEqual([false, 'r2'])
   expect(wrong[0]?.message).toContain('its hash is')
 })

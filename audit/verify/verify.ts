@@ -11,8 +11,10 @@ import { createCheckpointReader, type KnownCheckpoint } from './verify-checkpoin
 import { type BlobChecks, checkRun, type RunCheck } from './verify-run.ts'
 
 export interface VerifyOptions {
-  /** The trusted public keys (PEM-encoded SPKI). If omitted, any key is accepted and a note is added. */
+  /** The trusted public keys (PEM-encoded SPKI). If set, a seal by any other key is tampering. */
   readonly trusted?: readonly string[]
+  /** Without `trusted`: whether the installation has a key file with this fingerprint. */
+  readonly isInstalled?: (fingerprint: string) => boolean
   /** Copies of checkpoints stored outside the audit log. */
   readonly anchors?: readonly Anchor[]
 }
@@ -57,7 +59,8 @@ async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promis
   for await (const run of record.keys()) if (!byRun.has(run)) await check(run, [])
   for (const [digest, valid] of blobs)
     if (!valid) wrong.push({ message: `The blob ${digest} does not match its digest.` })
-  return { ok: wrong.length === 0, events, checkpoints: known.length, signers, anchored, wrong, notes }
+  const ok = wrong.length === 0 && signers.every(({ trusted }) => trusted)
+  return { ok, events, checkpoints: known.length, signers, anchored, wrong, notes }
 }
 
 /** Returns the valid checkpoints and adds a finding to `wrong` for each invalid one. */
@@ -72,18 +75,20 @@ async function readCheckpoints(record: RawRecord, wrong: VerificationFinding[]):
   return known
 }
 
-function checkSigners(known: readonly KnownCheckpoint[], { trusted }: VerifyOptions, findings: FindingLists) {
+function checkSigners(known: readonly KnownCheckpoint[], options: VerifyOptions, findings: FindingLists) {
+  const { trusted, isInstalled } = options
   const accepted = new Set(trusted?.map((key) => fingerprint(key)))
   const first = new Map<string, KnownCheckpoint>()
   for (const one of known) if (!first.has(one.fingerprint)) first.set(one.fingerprint, one)
   for (const [key, { checkpoint }] of first) {
+    if (trusted === undefined && isInstalled?.(key)) accepted.add(key)
     if (accepted.has(key)) continue
     const { n, run, workflow } = checkpoint
     const signed = `Checkpoint ${n} is signed with the key ${key}`
     if (trusted === undefined)
       findings.notes.push({
         checkpoint: n,
-        message: `${signed}, but no trusted keys were specified. Confirm this key with the owner of the audit log.`,
+        message: `${signed}, which is known only from the audit log. Anyone who can write to the log could have rewritten it with such a key.`,
       })
     else findings.wrong.push({ checkpoint: n, run, workflow, message: `${signed}, which is not trusted.` })
   }

@@ -4,7 +4,7 @@ import { withConnection } from '../connection.ts'
 import { joinedUp, persistentStateDirectory } from '../home.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { listenError, portOf } from './audit/serve.ts'
-import { trustFlags, readTrustFlags } from './audit/verify.ts'
+import { trustFlags, readTrust } from './audit/verify.ts'
 import { untilInterrupted } from '../interrupt.ts'
 
 export const serve: Command = {
@@ -30,7 +30,7 @@ users log in and the console signs on their behalf. See \`quorate docs console\`
         `Cannot listen on ${host}: without login configured, the console listens only on loopback. Set QUORATE_OIDC_ISSUER (see \`quorate docs console\`).`,
       )
     const entry = oidc ?? loginByToken(environment, persistentStateDirectory(environment))
-    const [files, verify] = [consoleFiles(environment), await readTrustFlags(flags)]
+    const [files, verify] = [consoleFiles(environment), await readTrust(invocation)]
     // Load these now to report errors early and keep the first page fast.
     await Promise.all([files.inventory(), files.policy(), files.programs()])
     const { createConsole } = await import('../../console/console.ts')

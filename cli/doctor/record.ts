@@ -5,6 +5,7 @@ import type { Archive } from '../../audit/record/archive.ts'
 import { prepareAgainMessage } from '../../audit/record/notes.ts'
 import { openStore } from '../../audit/record/open.ts'
 import { openAnchors } from '../../audit/verify/anchor.ts'
+import { findUnknownKey } from '../../audit/verify/installed-keys.ts'
 import { openRecordKey } from '../../audit/verify/record-key.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
@@ -106,14 +107,22 @@ async function checkCollected(
   }
 }
 
-async function checkSealKey(store: Archive, { auditKey }: Configuration): Promise<DoctorFinding> {
+async function checkSealKey(
+  store: Archive,
+  { auditKey, stateDirectory }: Configuration,
+): Promise<DoctorFinding> {
   const keys = findingsOf('keys')
   if (!existsSync(auditKey))
     return keys.unknown(`No signing key at ${auditKey} is visible to this user.`, elsewhere)
   try {
     let found = keys.ok(`${auditKey} is the signing key for the audit log.`)
     await openRecordKey(store, auditKey, (text) => (found = keys.warning(text, seeMessageRemedy)))
-    return found
+    const unknownKey = await findUnknownKey(store, [auditKey, join(stateDirectory, 'audit', 'seal.pem')])
+    if (unknownKey === undefined) return found
+    return keys.warning(
+      `The audit log has seals by the key ${unknownKey}, which this machine has no file for.`,
+      'Run `quorate audit verify`.',
+    )
   } catch (error) {
     return keys.problem(messageOf(error), seeMessageRemedy)
   }

@@ -6,6 +6,7 @@ import { isBuiltIn } from '../../worker/runbooks/runbooks.ts'
 import type { Invocation } from '../command.ts'
 import { currentUser, keysOf } from '../identity.ts'
 import { withRecord } from '../record.ts'
+import { installedTrust } from '../trust.ts'
 import { canonicalName } from '../../dsl/policy/person.ts'
 import { governs } from '../../dsl/policy/policy.ts'
 import { policyFor } from '../../dsl/policy/vouched.ts'
@@ -43,6 +44,7 @@ export async function readAccess(invocation: Invocation, files: ConsoleParts['fi
     environment,
     inventory,
     programs,
+    trust: installedTrust(invocation),
     whyUnavailable: await readAvailability(files, inventory),
     may: (ability: 'look' | 'plan', target: ChatTarget) => whyNot(ability, target) === undefined,
     require(ability: 'look' | 'plan', target: ChatTarget): void {

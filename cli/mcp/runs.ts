@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { typed } from '../../activities/host/ssh/quote.ts'
+import { hasUnknownKey } from '../../audit/record/store.ts'
 import { readReport, summaryOnly } from '../../audit/report/build.ts'
 import { verifyRun } from '../../audit/verify/verify-one.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
@@ -139,10 +140,11 @@ export const reportOf = (access: AssistantAccess, id: string): Promise<ToolAnswe
     if (!report) throw new NoSuchRun('The audit log has no events for this run.')
     const { answer, recovery, restored, troubles, decisions, guards } = report
     const { runbook, outcome, reason, inputs, outputs, message, lost } = answer
+    const verification = await verifyRun(store, run, access.trust)
     const shows = access.showsText(runbook)
     const texts = { reason, inputs, message, lost, outputs, recovery, restored, troubles, decisions, guards }
     return {
-      auditLogIntact: (await verifyRun(store, run)).ok,
+      auditLogIntact: hasUnknownKey(verification) ? null : verification.ok,
       incomplete: report.incomplete !== undefined,
       ...(!shows && { withheld }),
       untrusted: {

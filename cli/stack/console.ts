@@ -1,5 +1,6 @@
 import type { Archive } from '../../audit/record/archive.ts'
 import { serveListener } from '../../audit/site/serve.ts'
+import type { VerifyOptions } from '../../audit/verify/verify.ts'
 import type { SigningKey } from '../../client/signing.ts'
 import { createConsole } from '../../console/console.ts'
 import type { Entrance } from '../../console/login.ts'
@@ -13,6 +14,7 @@ interface StackConsole {
   readonly port: number
   readonly store: Archive
   readonly entrance: Entrance
+  readonly verify: VerifyOptions
   readonly environment: NodeJS.ProcessEnv
   /** The key of the user who owns the `--local` servers. */
   readonly owner: SigningKey | undefined
@@ -25,6 +27,7 @@ export async function startConsole({
   port,
   store,
   entrance,
+  verify,
   environment: given,
   owner,
   log,
@@ -38,7 +41,7 @@ export async function startConsole({
   const connection = await connectTo(environment, undefined, owner)
   const ui = { base: up.uiUrl, namespace: up.namespace }
   const site = await serveListener(
-    createConsole({ ...entrance, connection, store, ui, log, files: consoleFiles(environment) }),
+    createConsole({ ...entrance, connection, store, verify, ui, log, files: consoleFiles(environment) }),
     port,
   )
   return { stop: () => site.close().then(() => connection.close()) }

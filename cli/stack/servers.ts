@@ -13,6 +13,7 @@ import { attributeNames } from '../../worker/monitoring/search-attributes.ts'
 import { loginByToken } from '../console.ts'
 import { directoriesIn } from '../files/directories-in.ts'
 import type { Up } from '../home.ts'
+import { installedTrust, type AuditTrust } from '../trust.ts'
 import { prepareKeptRuns, reservePagePorts } from './runs.ts'
 import {
   READY_WITHIN_MS,
@@ -98,7 +99,8 @@ export async function startServers({ directory, id, binary, runs, hosts, say, ..
       started.ui = await startUi(temporal, { ...program, logFile: join(database, 'ui.log') }, uiPort, protect)
     if (runs !== 'none') await prepareKeptRuns(temporal.address, runs)
     const record = join(directory, 'audit', 'record.db')
-    const site = (started.site = await startSite(record, sitePort, temporal, protect))
+    const verify = installedTrust({ environment: { ...user.environment, QUORATE_AUDIT: record } })
+    const site = (started.site = await startSite(record, sitePort, temporal, protect, verify))
     const consoleUrl = `http://127.0.0.1:${consolePort}/`
     started.watch = watchTemporal(temporal, say)
     return {
@@ -121,6 +123,7 @@ export async function startServers({ directory, id, binary, runs, hosts, say, ..
           port: consolePort,
           store: site.store,
           entrance,
+          verify,
           environment,
           owner,
           log: say,
@@ -193,10 +196,14 @@ async function startSite(
   port: number,
   { uiUrl: base, namespace }: TemporalServer,
   protect: Protect,
+  verify: AuditTrust,
 ) {
   await (await openStore(record)).close()
   const store = await openStore(record, { readOnly: true })
-  const { url, close } = await serveListener(protect(createSite(store, { ui: { base, namespace } })), port)
+  const { url, close } = await serveListener(
+    protect(createSite(store, { ui: { base, namespace }, verify })),
+    port,
+  )
   return { url, store, stop: () => close().then(() => store.close()) }
 }
 

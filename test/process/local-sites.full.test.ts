@@ -41,7 +41,7 @@ beforeAll(async () => {
   writeFileSync(inventory, 'inventory: 1\nhosts: {}\n')
   writeFileSync(
     join(settings.QUORATE_RUNBOOKS, 'ask.yaml'),
-    'runbook: 1\nname: ask\ntitle: Ask\nsteps:\n  - approve: { message: Drop the private table? }\n',
+    'runbook: 1\nname: ask\ntitle: Ask\ninputs:\n  asks: { type: boolean, default: true }\nsteps:\n  - approve: { message: Drop the private table? }\n    if: inputs.asks\n',
   )
   await start()
   const { out } = await quorateProcess(['run', 'ask', '--local', '--inventory', inventory], settings)
@@ -151,6 +151,23 @@ test('the token is in no log, no piped output and no file that others can read',
     [join(state, 'console.token'), join(state, 'up.json'), join(home, 'up.json')].toSorted(),
   )
   for (const path of [state, ...holders]) expect(statSync(path).mode & 0o077).toBe(0)
+})
+
+test('the pages and commands trust the key that the worker has created', async () => {
+  const cookie = await logIn(up.consoleLogin)
+  const { out } = await quorateProcess(
+    ['run', 'ask', '--detach', '--json', '--local', '--inventory', inventory, '--input', 'asks=false'],
+    settings,
+  )
+  for (const site of [up.recordUrl, up.consoleUrl])
+    await until(`${site} to verify the run`, async () =>
+      (await (await fetch(`${site}runs/${JSON.parse(out).id}`, { headers: { cookie } })).text()).includes(
+        'signed by a trusted key',
+      ),
+    )
+  // The worker has kept a copy, for the time after a rotation.
+  for (const name of ['seal.pem', 'seal.pem.pub']) rmSync(join(up.state, 'audit', name))
+  expect(await quorateProcess(['audit', 'verify'], settings)).toMatchObject({ code: 0 })
 })
 
 test('a logout ends that session on all sites, also after a restart, and no other session', async () => {

@@ -4,6 +4,8 @@ import type { Archive } from '../../audit/record/archive.ts'
 import { prepareAgainMessage } from '../../audit/record/notes.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { isPostgres, openStore } from '../../audit/record/open.ts'
+import { keepPublicKey } from '../../audit/verify/installed-keys.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { openRecordKey } from '../../audit/verify/record-key.ts'
 import type { SealKey } from '../../audit/verify/seal-key.ts'
 import type { Configuration } from '../settings/configuration.ts'
@@ -31,7 +33,13 @@ export async function openRecord(
     }))
   const closeStore = async (): Promise<void> => (await open?.catch(() => undefined))?.close()
   let sealKey: SealKey | undefined
-  const key = async (): Promise<SealKey> => (sealKey ??= await openRecordKey(await archive(), auditKey, say))
+  const key = async (): Promise<SealKey> => {
+    if (sealKey) return sealKey
+    const opened = await openRecordKey(await archive(), auditKey, say)
+    // The worker's state directory may be read-only, and the key itself is enough until it is replaced.
+    orElse(() => keepPublicKey(join(stateDirectory, 'audit'), opened))
+    return (sealKey = opened)
+  }
   try {
     if (breakGlass === undefined) {
       await awaitServer(audit, archive, say)

@@ -2,7 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { Checkpoint } from '../../../audit/record/store.ts'
 import { type Command, UsageError, exitCodes } from '../../command.ts'
-import { checkRecorded, recordFlag, withRecord } from '../../record.ts'
+import { recordFlag, withRecord } from '../../record.ts'
+import { checkRun, installedTrust, reportChecked } from '../../trust.ts'
 
 export const exportCommand: Command = {
   name: 'audit export',
@@ -24,7 +25,9 @@ Runs that were tampered with are reported on stderr, and the exit code is 1.`,
       let after = Number(flags.text('after') ?? 0)
       if (!Number.isInteger(after) || after < 0)
         throw new UsageError('--after requires a checkpoint number, such as 12.')
+      const trust = installedTrust(invocation)
       let changed = false
+      let isKeyReported = false
       for (;;) {
         // The last event of each run that an earlier checkpoint sealed.
         const covered = new Map<string, number>()
@@ -36,7 +39,10 @@ Runs that were tampered with are reported on stderr, and the exit code is 1.`,
           for await (const line of eventLines(store, checkpoint, from)) terminal.out(line)
           terminal.out(`{"checkpoint":${text},"hash":"${hash}","signature":"${signature}"}`)
           after = n
-          if ((await checkRecorded(terminal, store, run)) !== exitCodes.done) changed = true
+          const checked = await checkRun(store, run, trust)
+          if (checked.hasUnknownKey && isKeyReported) continue
+          isKeyReported ||= checked.hasUnknownKey
+          if (reportChecked(invocation, trust, checked) !== exitCodes.done) changed = true
         }
         if (!flags.on('follow')) return changed ? exitCodes.failed : exitCodes.done
         await sleep(FOLLOW_MS)

@@ -4,18 +4,11 @@ import type { ListedRun } from '../../../audit/report/listed.ts'
 import type { RunQuery } from '../../../audit/record/store.ts'
 import { recoveryInShort } from '../../../views/recovery.ts'
 import { elapsed, momentText } from '../../../dsl/util/duration.ts'
-import {
-  type Command,
-  type Flags,
-  unknownName,
-  type Invocation,
-  UsageError,
-  exitCodes,
-} from '../../command.ts'
+import { type Command, type Flags, unknownName, type Invocation, UsageError } from '../../command.ts'
 import { limitOf, momentOf } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
+import { type CheckedRuns, installedTrust, reportChecked } from '../../trust.ts'
 import { availableWidth, table } from '../../view/table.ts'
-import { plainLine } from '../../view/terminal.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 
 const filterFlags = {
@@ -56,7 +49,8 @@ export const list: Command = {
       if (flags.on('csv')) throw new UsageError('--csv requires --recoveries.')
       const { runs: rows, total } = await store.runs({ ...query, limit: limitOf(flags, 20) })
       const { examineRuns } = await import('../../../audit/report/listed.ts')
-      const runs = await examineRuns(store, rows)
+      const trust = installedTrust(invocation)
+      const runs = await examineRuns(store, rows, trust)
       if (flags.on('json')) terminal.out(JSON.stringify({ total, runs }, null, 2))
       else if (total === 0) terminal.out('No matching runs in the audit log.')
       else {
@@ -64,18 +58,25 @@ export const list: Command = {
         if (total > runs.length)
           terminal.err(`${total - runs.length} more not shown. Raise --limit or add filters.`)
       }
-      return reportModified(
-        runs.filter(({ changed }) => changed),
+      return reportChecked(
         invocation,
+        trust,
+        checkedOf(
+          runs.filter(({ changed }) => changed),
+          runs,
+        ),
       )
     }),
 }
 
-function reportModified(runs: readonly { readonly workflow: string }[], { terminal }: Invocation) {
-  if (runs.length === 0) return exitCodes.done
-  const names = runs.map(({ workflow }) => plainLine(workflow)).join(', ')
-  terminal.err(`FAILED: the audit log was modified for ${names}. Run \`quorate audit verify\`.`)
-  return exitCodes.failed
+type Listed = readonly { readonly workflow: string; readonly unknownKey?: boolean | null }[]
+
+function checkedOf(modified: Listed, all: Listed): CheckedRuns {
+  const names = modified.map(({ workflow }) => workflow).join(', ')
+  return {
+    wrong: names === '' ? [] : [`the audit log was modified for ${names}. Run \`quorate audit verify\`.`],
+    hasUnknownKey: all.some(({ unknownKey }) => unknownKey),
+  }
 }
 
 async function printRecoveries(store: Archive, query: RunQuery, invocation: Invocation) {
@@ -84,7 +85,8 @@ async function printRecoveries(store: Archive, query: RunQuery, invocation: Invo
   const { recoveriesCsv } = await import('../../../audit/report/recoveries-csv.ts')
   const { approverCell, flagsOf, kindNames, lossCell, outageCell } =
     await import('../../../audit/report/recovery-row.ts')
-  const listed = await listRecoveries(store, query)
+  const trust = installedTrust(invocation)
+  const listed = await listRecoveries(store, query, trust)
   const heads = ['START', 'CLUSTER', 'KIND', 'FLAGS', 'OUTAGE', 'LOST', 'STATE', 'BY', 'APPROVER', 'RUN']
   const rows = listed.recoveries.map((row) => [
     row.began,
@@ -106,9 +108,13 @@ async function printRecoveries(store: Archive, query: RunQuery, invocation: Invo
   else
     terminal.out(rows.length > 0 ? table(heads, rows, Infinity) : 'No matching recoveries in the audit log.')
   if (!listed.isComplete) terminal.err('More results are available. Raise --limit or add filters.')
-  return reportModified(
-    listed.recoveries.filter(({ modified }) => modified),
+  return reportChecked(
     invocation,
+    trust,
+    checkedOf(
+      listed.recoveries.filter(({ modified }) => modified),
+      listed.recoveries,
+    ),
   )
 }
 

@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
 import { type Command, unknownName, NotInAuditLog, UsageError } from '../../command.ts'
-import { checkRecorded, findRecorded, recordFlag, reportTampering, withRecord } from '../../record.ts'
-import { trustFlags, readTrustFlags } from './verify.ts'
+import { findRecorded, recordFlag, withRecord } from '../../record.ts'
+import { checkedOf, checkRun, reportChecked } from '../../trust.ts'
+import { trustFlags, readTrust } from './verify.ts'
 import type { Terminal } from '../../view/terminal.ts'
 import { overwriteFile } from '../../../disk/durable.ts'
 
@@ -14,7 +15,7 @@ export const report: Command = {
   usage: 'RUN [--format html|md|json|bundle] [--full] [--out FILE] [--key FILE] [--anchors FILE]',
   summary: 'verify a run and write a report about it',
   details: `html is a single file without scripts, for email and printing. md starts with a one-page summary for a ticket. json is machine-readable. A bundle contains
-everything in the audit log about the run, and can be checked anywhere with \`quorate audit verify FILE\`. Without --out, md and json go
+everything in the audit log about the run, and can be checked anywhere with \`quorate audit verify FILE --key seal.pem.pub\`. Without --out, md and json go
 to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1 if the run's audit log was tampered with.`,
   flags: {
     format: { value: 'html|md|json|bundle', help: 'the format (default md)' },
@@ -29,11 +30,13 @@ to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1
     const asked = flags.on('json') ? 'json' : (flags.text('format') ?? 'md')
     const format = formats.find((one) => one === asked)
     if (format === undefined) throw unknownName('format', asked, formats)
-    const trust = await readTrustFlags(flags)
+    const trust = await readTrust(invocation)
     return withRecord(invocation, async (store) => {
       const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
-      if (format === 'bundle')
-        return bundle(store, run, flags.text('out') ?? fileOf(workflow, 'quorate-audit'), terminal)
+      if (format === 'bundle') {
+        await bundle(store, run, flags.text('out') ?? fileOf(workflow, 'quorate-audit'), terminal)
+        return reportChecked(invocation, trust, await checkRun(store, run, trust))
+      }
       const { reportFormats } = await import('../../../audit/report/formats.ts')
       const { readReport } = await import('../../../audit/report/build.ts')
       const { verifyRun } = await import('../../../audit/verify/verify-one.ts')
@@ -48,7 +51,7 @@ to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1
         overwriteFile(out, text, { mode: 0o600 })
         terminal.err(`Written to ${resolve(out)}.`)
       }
-      return reportTampering(terminal, verification)
+      return reportChecked(invocation, trust, checkedOf(verification))
     })
   },
 }
@@ -60,6 +63,7 @@ async function bundle(store: Archive, run: string, out: string, terminal: Termin
   if (existsSync(out)) throw new UsageError(`${out} already exists. Choose another file with --out.`)
   const { writeBundle } = await import('../../../audit/verify/bundle.ts')
   await writeBundle(store, run, out)
-  terminal.err(`Written to ${resolve(out)}. Check it with \`quorate audit verify ${out}\`.`)
-  return checkRecorded(terminal, store, run)
+  terminal.err(
+    `Written to ${resolve(out)}. Check it with \`quorate audit verify ${out}\`, and on another machine add --key.`,
+  )
 }

@@ -8,7 +8,7 @@ import { type Command, UsageError, type Flags } from '../../command.ts'
 import { homeDirectory, readUp } from '../../home.ts'
 import { untilInterrupted } from '../../interrupt.ts'
 import { recordFlag, withRecord } from '../../record.ts'
-import { trustFlags, readTrustFlags } from './verify.ts'
+import { trustFlags, readTrust } from './verify.ts'
 
 export const serve: Command = {
   name: 'audit serve',
@@ -40,7 +40,7 @@ for which the policy grants them \`look\`.`,
       throw new UsageError(
         `Cannot listen on ${host}: anyone who reaches that address could read the audit log. Remove --host, or put an authenticating proxy in front and pass --user-header. See "Keep the audit site on loopback" in CHANGELOG.md.`,
       )
-    const verify = await readTrustFlags(flags)
+    const verify = await readTrust(invocation)
     if (header !== undefined) await readViewer(environment, '')
     const up = readUp(homeDirectory(environment))
     return withRecord(invocation, async (store) => {

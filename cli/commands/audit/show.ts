@@ -3,7 +3,8 @@ import { visible } from '../../../audit/report/visible.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { AuditEvent, Output } from '../../../audit/record/event.ts'
 import { type Command, type Invocation, unknownName } from '../../command.ts'
-import { checkRecorded, findRecorded, recordFlag, withRecord } from '../../record.ts'
+import { findRecorded, recordFlag, withRecord } from '../../record.ts'
+import { checkRun, installedTrust, reportChecked } from '../../trust.ts'
 import { plainLine, styled } from '../../view/terminal.ts'
 import { outcomeLabel } from '../../../audit/report/words.ts'
 import { elapsed } from '../../../dsl/util/duration.ts'
@@ -29,7 +30,8 @@ export const show: Command = {
       const events = eventsOf(store, run, flags.text('host'))
       if (flags.on('json')) for await (const { text } of events) terminal.out(text)
       else await printEvents(events, invocation).then(() => printSummary(store, run, invocation))
-      return checkRecorded(terminal, store, run)
+      const trust = installedTrust(invocation)
+      return reportChecked(invocation, trust, await checkRun(store, run, trust))
     }),
 }
 
