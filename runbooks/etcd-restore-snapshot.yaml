@@ -7,6 +7,7 @@ description: |
   Use this for a cluster that has permanently lost quorum. The run stops all reachable old members, prevents them from
   starting and moves their data aside without deleting it. It then restores all members from the same snapshot. The
   cluster gets a new ID, so no old member can join it. The revision is bumped so that clients never see it go backwards.
+  If a host's etcd is too old for that, the run asks first.
   All writes made after the snapshot are lost. The run shows the number of lost writes, or explains why that number
   is unknown, and asks for approval. It stages the restored data on the hosts while you read, or beforehand if
   the snapshot has no manifest. A rejection removes the staged data. Afterwards, restart all clients that watch

@@ -155,7 +155,10 @@ function proposalOf({ choice }: RecoveryQuestion, { point }: RecoveryFigures): s
   return survey.lost || over ? 'restore a backup.' : `stop it and restore revision ${point.revision}.`
 }
 
-function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning, point }: RecoveryFigures) {
+function warningsOf(
+  { choice, sent, snapshot, refusesLogin }: RecoveryQuestion,
+  { warning, point }: RecoveryFigures,
+) {
   const { way, survey, planned, named } = choice
   const isOvertaken = isCutShort(choice, point) && survey.survivor.revision > point.revision
   return [
@@ -207,6 +210,14 @@ function warningsOf({ choice, sent, refusesLogin }: RecoveryQuestion, { warning,
       'no-hash',
       sent?.hashed === false && 'The snapshot has no hash, so damage to it cannot be ruled out.',
       'the snapshot has no hash.',
+    ),
+    ...consequence(
+      'warning',
+      'revision-goes-back',
+      choice.bump > 0 &&
+        !!snapshot?.cannotBump.length &&
+        `The etcd on ${snapshot.cannotBump.join(', ')} is too old to raise the revision, so clients will see revisions again and watchers can miss changes. Stop all clients until the restore ends, or reject and install a newer patch release.`,
+      'the revision goes back, so stop all clients.',
     ),
     ...consequence(
       'warning',

@@ -76,7 +76,9 @@ export function figuresOf({
   // (`unsafeBumpBucketsRevision` in etcdutl/snapshot/v3_snapshot.go, 3.6.16). A manifest's count is exact.
   const counted = snapshot?.storageVersion ? [snapshot.totalKey, snapshot.totalKey - 1] : []
   const highest = Math.max(survey.knownRevision, survey.knownIndex, choice.since.revision, revision)
-  const bumpBy = bump === 0 ? 0 : Math.max(bump, 2 * (highest - within))
+  // If only some members bumped their revision, they would disagree on every later write.
+  const cannotBump = bump === 0 ? [] : (snapshot?.cannotBump ?? [])
+  const bumpBy = bump === 0 || cannotBump.length > 0 ? 0 : Math.max(bump, 2 * (highest - within))
   const origin = originOf(choice, point, manifest)
   const warning = origin ? ownershipWarning(choice.cluster, origin) : ''
   const writes = lostWrites(choice, revision, keys, manifest?.clusterId)
@@ -95,7 +97,8 @@ export function figuresOf({
       revision: isRead || revision > 0 ? revision : -1,
       knownRevision: isKnown ? survey.knownRevision : -1,
     },
-    asChosen: warning === '' && sent?.hashed !== false && !isCutShort(choice, point),
+    asChosen:
+      warning === '' && sent?.hashed !== false && !isCutShort(choice, point) && cannotBump.length === 0,
     takenAt: manifest?.takenAt ?? ((!choice.named && survey.snapshot.at) || 'an unknown time'),
     point,
     paths: { ...sent?.paths, ...replaced.paths },

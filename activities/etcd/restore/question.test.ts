@@ -55,6 +55,18 @@ test.each<[string, Values, Values, Values]>([
   ['another cluster ID', { survey: { clusterId: 'c2' } }, { sent, snapshot }, { lostRevisions: -1 }],
   ['no manifest', {}, { sent: { ...sent, backups: [] }, snapshot }, { keys: [41, 40] }],
   ['no hash', {}, { sent: { ...sent, hashed: false }, snapshot }, { asChosen: false }],
+  [
+    'one host that cannot bump',
+    {},
+    { sent, snapshot: { ...snapshot, cannotBump: ['h2'] } },
+    { bumpBy: 0, raised: 100, asChosen: false, brief: expect.stringContaining('the revision goes back') },
+  ],
+  [
+    'no bump, by choice',
+    { bump: 0 },
+    { sent, snapshot: { ...snapshot, cannotBump: ['h2'] } },
+    { asChosen: true },
+  ],
   ['a small bump', { bump: 10 }, { sent, snapshot }, { bumpBy: 100 }],
   [
     'changes',

@@ -26,7 +26,7 @@ const output = z.strictObject({
   asChosen: z
     .boolean()
     .describe(
-      'True if the prepared snapshot has a hash, contains all expected revisions and belongs to this lineage',
+      'True if the prepared snapshot has a hash, contains all expected revisions, belongs to this lineage and can be bumped',
     ),
   branch: branchPoint.describe('For timeline.begin'),
   warning: text.describe(

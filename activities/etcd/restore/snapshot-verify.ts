@@ -4,13 +4,13 @@ import { measureSize } from '../../host/inspect/room.ts'
 import type { Exited } from '../../host/ssh/remote-host.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
-import { minorOf, oldest } from '../client/versions.ts'
+import { compareVersions, minorOf, oldest } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
 import { readInstalledVersion } from '../upgrade/programs.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
-import { askScript } from '../host/ask.ts'
+import { askScript, readOutput } from '../host/ask.ts'
 import { blankOf } from '../../common/blank.ts'
 
 export const verified = z.strictObject({
@@ -37,6 +37,10 @@ export const verified = z.strictObject({
   etcdVersion: z.string().describe("Version of the host's etcd"),
   sizeBytes: z.int().describe('Size of the file'),
   sha256: z.string().describe('SHA-256 of the whole file'),
+  cannotBump: z
+    .array(z.string())
+    .default([])
+    .describe('The hosts whose restore tool cannot raise the revision'),
 })
 
 export const snapshotVerify = defineAction({
@@ -67,8 +71,8 @@ export const snapshotVerify = defineAction({
   timeoutMs: 30 * 60_000,
   run: async ({ cluster: name, host: hostName, path, sha256, others }, context) => {
     const host = etcdHost({ cluster: name, host: hostName }, context)
-    const [etcdVersion, { code, stdout, stderr }] = await Promise.all([
-      readOldestVersion(host),
+    const [{ etcdVersion, cannotBump }, { code, stdout, stderr }] = await Promise.all([
+      readTools(host),
       readOnce(host, path, sha256),
     ])
     const where = `${path} on ${hostName}`
@@ -79,14 +83,28 @@ export const snapshotVerify = defineAction({
     const storageVersion = facts.storageVersion || lineOf(lines, 'data')
     const members = lines.flatMap((line) => (line.startsWith('member ') ? [line.slice(7)] : []))
     const elsewhere = await Promise.all(
-      others.map((other) => checkVersion({ cluster: name, host: other, storageVersion }, context)),
+      others.map(async (other) => {
+        const tools = await readTools(etcdHost({ cluster: name, host: other }, context))
+        return { ...tools, why: whyTooOld(`The snapshot for ${other}`, tools.etcdVersion, storageVersion) }
+      }),
     )
     const tooOld =
-      whyTooOld(where, etcdVersion, storageVersion) || (elsewhere.find(({ ok }) => !ok)?.why ?? '')
+      whyTooOld(where, etcdVersion, storageVersion) || (elsewhere.find((one) => one.why)?.why ?? '')
     const foreign = whyForeign(where, host.cluster, members)
     const [fits, own] = [tooOld === '', foreign === '']
     const why = tooOld || foreign
-    return { ...facts, ok: fits && own, why, whole: true, fits, own, members, storageVersion, etcdVersion }
+    return {
+      ...facts,
+      ok: fits && own,
+      why,
+      whole: true,
+      fits,
+      own,
+      members,
+      storageVersion,
+      etcdVersion,
+      cannotBump: [...new Set([...cannotBump, ...elsewhere.flatMap((one) => one.cannotBump)])],
+    }
   },
 })
 
@@ -115,19 +133,33 @@ async function checkVersion(
   { cluster, host, storageVersion }: Readonly<Record<'cluster' | 'host' | 'storageVersion', string>>,
   context: ActionContext,
 ) {
-  const etcdVersion = await readOldestVersion(etcdHost({ cluster, host }, context))
+  const { etcdVersion } = await readTools(etcdHost({ cluster, host }, context))
   const why = whyTooOld(`The snapshot for ${host}`, etcdVersion, storageVersion)
   return { ok: why === '', why, etcdVersion }
 }
 
 /**
  * Returns the older of two etcd versions: the version in binDir, which restores the data, and the version that the
- * service or container runs.
+ * service or container runs. `cannotBump` has the host's name if its tool lacks `--bump-revision`, which every release
+ * since 3.5.10 has (etcd, CHANGELOG-3.5.md).
  */
-async function readOldestVersion(host: EtcdHost): Promise<string> {
-  if (host.cluster.managed) return readInstalledVersion(host)
-  return oldest((await Promise.all([readNextVersion(host), readInstalledVersion(host)])).filter(Boolean))
+async function readTools(host: EtcdHost) {
+  const { cluster, remote, layout } = host
+  const [next, installed] = await Promise.all([
+    cluster.managed ? '' : readNextVersion(host),
+    readInstalledVersion(host),
+  ])
+  const canBump =
+    installed === '' ||
+    compareVersions(installed, '3.5.10') >= 0 ||
+    (await readOutput(remote, 'The help of the restore tool', helpScript, [layout.binDir])).includes(
+      '--bump-revision',
+    )
+  return { etcdVersion: oldest([next, installed].filter(Boolean)), cannotBump: canBump ? [] : [remote.name] }
 }
+
+const helpScript = `if [ -x "$1/etcdutl" ]; then tool=etcdutl; else tool=etcdctl; fi
+ETCDCTL_API=3 "$1/$tool" snapshot restore --help 2>&1`
 
 /** The output of the last successful verification on each host. */
 const lastRead = new Map<string, { readonly key: string; readonly exited: Exited }>()
