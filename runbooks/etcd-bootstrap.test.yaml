@@ -38,13 +38,17 @@ tests:
     inputs: { discovery: dns, domain: example.org, srvName: main }
     expect:
       includes:
-        - etcd.bootstrap.check: { discovery: dns, domain: example.org, srvName: main }
+        - etcd.bootstrap.check: { discovery: dns, domain: example.org, srvName: main, acknowledgeNoTls: false }
         - etcd.bootstrap.dns: { domain: example.org, srvName: main }
         - etcd.config.write: { state: new, initialCluster: '' }
 
   - name: with a discovery service the cluster is registered before the start
     inputs: { discovery: service, registry: other }
     expect: { includes: [etcd.bootstrap.register: { registry: other }, etcd.bootstrap.start] }
+
+  - name: the check learns that going without TLS is acknowledged
+    inputs: { acknowledgeNoTls: true }
+    expect: { includes: [etcd.bootstrap.check: { acknowledgeNoTls: true }, etcd.bootstrap.start] }
 
   - name: a host with data
     given: { etcd.bootstrap.check: { problems: [host-1 has data.] } }

@@ -8,7 +8,7 @@ description: |
   hosts, including spares, and stops if any of them is already running etcd or has data. It then installs whatever is
   missing on each host: binaries, user, data directory, certificates, systemd unit, configuration and firewall rules.
   All members start at the same time. Existing data is never deleted. The run cannot be rolled back once clients have
-  written to the new cluster.
+  written to the new cluster. The members need TLS (`etcd.scheme: https`), unless you set `acknowledgeNoTls`.
 inputs:
   cluster: { type: cluster, description: 'The cluster to create, as defined in the inventory' }
   version:
@@ -32,6 +32,10 @@ inputs:
     type: string
     default: ''
     description: Directory on the worker machine to copy the certificates from, with one subdirectory per host
+  acknowledgeNoTls:
+    type: boolean
+    default: false
+    description: Create the cluster without TLS, although anyone who can reach it can then read and change its data
   user: { type: string, default: '', description: "The user to run etcd as. Default: the unit's user, or etcd" }
   settings: { type: list, default: [], description: 'Additional etcd settings, each as flag=value' }
   stable: { type: duration, default: 10s, description: How long the new cluster must stay healthy }
@@ -52,6 +56,7 @@ checks:
       pki: ${{ inputs.certificates }}
       pkiFrom: ${{ inputs.certificatesFrom }}
       settings: ${{ inputs.settings }}
+      acknowledgeNoTls: ${{ inputs.acknowledgeNoTls }}
     else: ${{ inputs.cluster }} cannot be created
   - id: dns
     if: inputs.discovery == "dns"

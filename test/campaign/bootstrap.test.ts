@@ -24,8 +24,8 @@ describe.each<[EtcdMinor]>([['3.7']])('a new cluster of etcd %s', (version) => {
     }
   })
 
-  const bootstrap = (): Promise<Started> =>
-    startRun(world.connection, 'etcd-bootstrap', { cluster: 'demo', stable: '1s' })
+  const bootstrap = (inputs: object = { acknowledgeNoTls: true }): Promise<Started> =>
+    startRun(world.connection, 'etcd-bootstrap', { cluster: 'demo', stable: '1s', ...inputs })
 
   function renamedData(host: string): readonly string[] {
     const { dataDir } = world.lab.host(host).layout
@@ -45,6 +45,11 @@ describe.each<[EtcdMinor]>([['3.7']])('a new cluster of etcd %s', (version) => {
     expect(existsSync(world.lab.host('h4').layout.environment)).toBe(false)
     return outputs
   }
+
+  test('is refused without TLS unless that is acknowledged', async () => {
+    expect(await failureMessage(await bootstrap({}))).toContain('acknowledgeNoTls=true')
+    expect(existsSync(world.lab.host('h1').layout.environment)).toBe(false)
+  })
 
   // These steps change several hosts at once.
   test.each(['hosts', 'start'])(

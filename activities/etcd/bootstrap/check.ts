@@ -56,13 +56,17 @@ const input = newCluster.extend({
     .describe('The inventory cluster that acts as the discovery service. Applies only to service discovery'),
   ...pkiInputs,
   settings: z.array(z.string()).default([]).describe('Additional settings, each as flag=value'),
+  acknowledgeNoTls: z
+    .boolean()
+    .default(false)
+    .describe('Allow members that serve clients or peers without TLS'),
 })
 type Input = z.output<typeof input>
 
 export const bootstrapCheck = defineAction({
   name: 'etcd.bootstrap.check',
   title: 'check new cluster prerequisites',
-  doc: "Checks whether a new cluster can be created as described in the inventory. Hosts, including spares, must not be running etcd or have any data. Ports must be free and clocks must be in sync. The etcd binaries must be installed or available to upload. Certificates must be valid for each host's address. If etcd is installed, also uses a temporary listener to check that all hosts can reach each other's peer port. Reports each problem and how to fix it. Generates the token of the new cluster and the configuration of every member. Changes nothing.",
+  doc: "Checks whether a new cluster can be created as described in the inventory. Hosts, including spares, must not be running etcd or have any data. Ports must be free and clocks must be in sync. The etcd binaries must be installed or available to upload. The members must use TLS unless acknowledgeNoTls is set, and their certificates must be valid for each host's address. If etcd is installed, also uses a temporary listener to check that all hosts can reach each other's peer port. Reports each problem and how to fix it. Generates the token of the new cluster and the configuration of every member. Changes nothing.",
   effect: 'read',
   needs: ['host'],
   subject: ['cluster'],
@@ -93,6 +97,7 @@ export const bootstrapCheck = defineAction({
         hosts,
         uploadable: await hasVersion(cluster, asked.version),
         version: asked.version,
+        acknowledgeNoTls: asked.acknowledgeNoTls,
         nowMs: Date.now(),
         needsDiscoveryService: discovery.kind === 'service',
       }),

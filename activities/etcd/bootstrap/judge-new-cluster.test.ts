@@ -58,6 +58,7 @@ const judged = (hosts: readonly BareHost[], over: Partial<NewCluster> = {}) =>
     version: '',
     uploadable: false,
     needsDiscoveryService: false,
+    acknowledgeNoTls: true,
     nowMs: 0,
     ...over,
   })
@@ -72,6 +73,20 @@ const withFirst = (over: Partial<Seen>) => judged([host('h1', over), host('h2'),
 
 test('empty hosts can have a new cluster, even with an empty data directory', () => {
   expect(withFirst(data({ empty: true }))).toEqual([])
+})
+
+test.each<[string, Partial<EtcdLayout>, number]>([
+  ['h1', { scheme: 'http' }, 1],
+  ['h1', { scheme: 'https', peerScheme: 'http' }, 1],
+  ['h1', { scheme: 'http', peerScheme: 'https' }, 1],
+  ['h1', { scheme: 'https' }, 0],
+  ['h4', { scheme: 'http' }, 0],
+])('unless going without TLS is acknowledged, %s with %j has %d problems', (name, schemes, count) => {
+  const hosts = [host(name, {}, { layout: { ...layout, ...schemes } })]
+  expect(judged(hosts, { acknowledgeNoTls: false })).toEqual(
+    Array(count).fill(expect.stringContaining('acknowledgeNoTls=true')),
+  )
+  expect(judged(hosts)).toEqual([])
 })
 
 test('a missing systemd unit is no problem', () => {

@@ -51,6 +51,7 @@ export interface NewCluster {
   /** True if the worker has that version to upload. */
   readonly uploadable: boolean
   readonly needsDiscoveryService: boolean
+  readonly acknowledgeNoTls: boolean
   readonly nowMs: number
 }
 
@@ -63,6 +64,7 @@ export function judgeNewCluster(asked: NewCluster): readonly string[] {
   return problemsOf(
     asked.cluster.auth &&
       `A new cluster has no users yet. Remove \`auth\` from ${asked.cluster.name} in the inventory until you have created its user.`,
+    !asked.acknowledgeNoTls && whyOpen(asked.hosts),
     asked.hosts.map(hostProblems),
     asked.hosts.map(
       ({ member, seen }) =>
@@ -74,6 +76,17 @@ export function judgeNewCluster(asked: NewCluster): readonly string[] {
       /^3\.[0-5]\./.test(version) &&
       `etcd ${version} does not support v3 discovery, which was added in 3.6. Use 3.6 or later, or choose another discovery method.`,
     median && members.map((seen) => whyClockOff(seen, median)),
+  )
+}
+
+/** A peer port without TLS is as open as a client port, because it accepts raft messages from anyone. */
+function whyOpen(hosts: readonly BareHost[]): string | false {
+  const open = hosts.filter(
+    ({ member, layout }) => member !== undefined && [layout.scheme, layout.peerScheme].includes('http'),
+  )
+  return (
+    open.length > 0 &&
+    `etcd would run without TLS on ${open.map(({ host }) => host).join(', ')}, so anyone who can reach it could read and change its data. Set etcd.scheme to https and the cluster's tls files in the inventory, remove any etcd.peerScheme, and provide the members' certificates. To go without TLS, add --input acknowledgeNoTls=true. See "Confirm a new cluster without TLS" in CHANGELOG.md.`
   )
 }
 
