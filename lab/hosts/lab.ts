@@ -195,10 +195,10 @@ function refuseWithKubeadm(
   { extras = [], tls, company }: HostsLabOptions,
   versions: readonly string[],
 ): void {
-  const old = versions.filter((version) => !/^3\.[56](\.|$)/.test(version))
+  const old = versions.filter((version) => !/^3\.[5-7](\.|$)/.test(version))
   const other = extras.filter((extra) => extra !== 'haproxy')
   const why = [
-    ...(old.length > 0 ? [`runs etcd 3.5 and 3.6, not ${old.join(', ')}`] : []),
+    ...(old.length > 0 ? [`runs etcd 3.5 to 3.7, not ${old.join(', ')}`] : []),
     ...(other.length > 0 ? [`has no hosts for etcd under ${other.join(', ')}`] : []),
     ...(company === true ? ['does not support the company setup'] : []),
     ...(tls === false ? ['always uses TLS'] : []),

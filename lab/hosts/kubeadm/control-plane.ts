@@ -10,6 +10,7 @@ import { authorityIn } from '../pki.ts'
 import type { HostsLabRecord, RecordedHost } from '../record.ts'
 import type { ImageStore } from './image-store.ts'
 import { apiServerPort, initWithout, type KubeadmSettings, runKubeadm } from './kubeadm.ts'
+import { asKubeadm137 } from './newer-manifest.ts'
 import { controlPlaneName, manifests } from './node-files.ts'
 
 /** The binaries and images for kubeadm hosts. */
@@ -100,6 +101,8 @@ async function writeMember(
   }
   const without = parts.hasControllers ? [] : ['control-plane/controller-manager']
   await runKubeadm(parts.programs.kubeadm, upper, settings, initWithout(...without))
+  const manifest = join(upper, manifests, 'etcd.yaml')
+  if (parts.etcd.version.startsWith('3.7.')) writeFileSync(manifest, asKubeadm137(readFileSync(manifest, 'utf8')))
   const member = {
     name: host.name,
     'data-dir': join(upper, dataDir),
