@@ -103,7 +103,7 @@ groups:
       - Set to `1` to include stack traces in error messages.
       - not set
     QUORATE_CACHE:
-      - The absolute path of the directory where the lab caches binaries.
+      - The absolute path of the directory where downloaded binaries are cached. It can be cleared while no lab is running.
       - '`$XDG_CACHE_HOME/quorate`, otherwise `~/.cache/quorate`'
     QUORATE_KUBERNETES:
       - The absolute path of a directory with kubelet, kubeadm and kube-apiserver for the lab.

@@ -46,7 +46,7 @@ describe('the npm package', () => {
 
   test('contains no tests, sources or settings of tools, and is small', () => {
     const needed =
-      /^(package\.json|(README|CHANGELOG|CONTRIBUTING|SECURITY)\.md|LICENSE|(cli|deploy|dist|docs|examples|runbooks)\/.+|(activities|lab)\/.+\.(sh|py|pl))$/
+      /^(package\.json|(README|CHANGELOG|CONTRIBUTING|SECURITY)\.md|LICENSE|(cli|deploy|dist|docs|examples|runbooks)\/.+|(activities|lab)\/.+\.(sh|py|pl)|lab\/programs\/.+\.(mod|sum|txt))$/
     expect(paths().filter((path) => !needed.test(path))).toEqual([])
     expect(paths().filter((path) => /(?<!\.d)\.ts$|\.test\.|^dist\/(bench|test)/.test(path))).toEqual([])
     expect(packed.size).toBeLessThan(16_000_000)

@@ -3,7 +3,9 @@ import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createEnvironment } from '../../activities/environment.ts'
 import type { FoundInventory } from '../../activities/etcd/discover/found-inventory.ts'
 import { inspectCluster } from '../../activities/etcd/inspect/inspect.ts'
+import { copyBinaries } from '../../activities/etcd/upgrade/cached-binaries.ts'
 import { readEtcdProgram } from '../../activities/etcd/upgrade/programs.ts'
+import { keptBinDir } from '../../dsl/etcd/layout.ts'
 import { managerNames } from '../../dsl/etcd/managers.ts'
 import { withValue } from '../../dsl/inventory/cluster-facts.ts'
 import { withContent } from '../../dsl/inventory/inventory-content.ts'
@@ -46,7 +48,7 @@ export function withWorkHost(
   return { clusters, hosts: { ...found.hosts, [local]: host } }
 }
 
-/** If this machine is a cluster's work host, finds or downloads the binaries of its version, and sets `binDir`. */
+/** If this machine is a cluster's work host, puts the binaries of its version in the work directory, and sets `binDir`. */
 export async function provideBinaries(
   file: string,
   name: string,
@@ -60,12 +62,14 @@ export async function provideBinaries(
   await closeAfter(environment, async () => {
     const { version } = await inspectCluster(cluster, environment.etcd.cluster(cluster), { hash: false })
     const minor = (['3.4', '3.5', '3.6', '3.7'] as const).find((one) => version.startsWith(`${one}.`))
-    const there = await readEtcdProgram(
-      environment.hosts(inventory).host(host),
-      cluster.etcd[host]?.binDir ?? '',
-    )
-    if (!minor || etcdFits(there?.version ?? '', minor)) return
-    const binDir = dirname((await createBinaryFinder({ onProgress: say }).etcd(minor)).etcd)
+    const remote = environment.hosts(inventory).host(host)
+    const layout = cluster.etcd[host]
+    const there = await readEtcdProgram(remote, layout?.binDir ?? '')
+    if (!minor || (etcdFits(there?.version ?? '', minor) && layout?.cachedBinDir === undefined)) return
+    const found = await createBinaryFinder({ onProgress: say }).etcd(minor)
+    // The cache may be cleared, and a package may replace the binaries on the PATH with another version.
+    const binDir = keptBinDir(remote.workDir, found.version)
+    copyBinaries(dirname(found.etcd), binDir)
     const present = await readPresentInventory(file)
     const edited = withContent(
       present.text ?? '',

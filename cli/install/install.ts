@@ -12,6 +12,7 @@ import { loadPolicy } from '../../worker/settings/policy.ts'
 import { type Invocation, UsageError } from '../command.ts'
 import { installRoot, readSettings, settingsFileOf } from '../settings.ts'
 import { answersFile, answersOf, readAnswers, readGivenFiles } from './answers.ts'
+import { installBinary, isProvided, provideTemporal } from './binaries.ts'
 import { writeFiles, makePrivate } from './files.ts'
 import { writeValues } from './helm.ts'
 import { copyInventory } from './inventory-copy.ts'
@@ -80,14 +81,18 @@ async function prepare({ flags, terminal: { err: say } }: Invocation) {
     'temporal-sql-tool',
     ...(helm ? [] : ['nft', ...services.map(({ command }) => command[0])]),
   ]
-  const missing = [...new Set(programs)].filter((program) => programOnPath(program, searchPath) === undefined)
+  const missing = [...new Set(programs)].filter(
+    (program) => programOnPath(program, searchPath) === undefined && !isProvided(program, helm !== undefined),
+  )
   if (missing.length > 0)
     throw new UsageError(`Install ${missing.join(', ')} first. See \`quorate docs install\`.`)
   if (!helm) await requireRoom(services, earlier === undefined)
   const database = connectAsAdministrator(answers, root, ca)
   if (!earlier) requireUnused(database)
   const copies =
-    inventory && !existsSync(`${root}/inventory.yaml`) ? await copyInventory(inventory, say) : undefined
+    inventory && !existsSync(`${root}/inventory.yaml`)
+      ? await copyInventory(inventory, helm === undefined, say)
+      : undefined
   if (!copies) await loadInventory(`${root}/inventory.yaml`)
   if (existsSync(`${root}/policy.yaml`)) await loadPolicy(`${root}/policy.yaml`)
   if (existsSync(settingsFileOf('console', root)))
@@ -105,12 +110,14 @@ async function prepare({ flags, terminal: { err: say } }: Invocation) {
 }
 
 async function apply(prepared: Awaited<ReturnType<typeof prepare>>) {
-  const { root, earlier, answers, services, database, copies = [], ca, say } = prepared
+  const { root, earlier, answers, services, database, copies, ca, say } = prepared
+  const sqlTool = await provideTemporal(answers.target === 'helm', say)
+  for (const [to, from] of copies?.binaries ?? []) installBinary(from, to)
   const stored = `${JSON.stringify(answers, null, 2)}\n`
   say(`Writing settings, keys and certificates to ${root} …`)
   writeOnce(answersFile(root), stored)
   makePrivate(root, ['authority', 'operators', ...[...services, scheduler].map(({ name }) => name)], say)
-  for (const [name, content] of copies)
+  for (const [name, content] of copies?.files ?? [])
     writeOnce(`${root}/${name}`, content, name.includes('/') ? 0o600 : 0o644)
   if (ca) writeOnce(`${root}/extra-ca.crt`, `${ca}\n`, 0o644)
   const { signers = {} } = writePolicy(root, answers, earlier)
@@ -120,7 +127,7 @@ async function apply(prepared: Awaited<ReturnType<typeof prepare>>) {
     answers.team.operators.filter((name) => Object.hasOwn(signers, name)),
   )
   say('Setting up Postgres …')
-  await setUpPostgres(database, [...services, scheduler], root, prepared.dump)
+  await setUpPostgres(database, [...services, scheduler], root, { sqlTool, dump: prepared.dump })
   if (answers.target === 'helm') return { values: writeValues(root, [...services, scheduler]) }
   startServices(services, say)
   return {

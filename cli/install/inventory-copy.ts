@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, resolve } from 'node:path'
 import { isPair, parseDocument, visit } from 'yaml'
@@ -13,11 +13,11 @@ const fileKeys =
 
 const localWorkDir = '/var/lib/quorate-worker/work'
 
-/** Returns an inventory that refers to copies of its keys, and those copies, by their paths in the installation. */
-export async function copyInventory(
-  file: string,
-  say: (line: string) => void,
-): Promise<ReadonlyMap<string, Buffer>> {
+/**
+ * Returns `files`: an inventory that refers to copies of its keys, and those copies, by their paths in the installation.
+ * If the worker runs on this machine, `binaries` has the etcd binaries that it could not see, by their new paths.
+ */
+export async function copyInventory(file: string, isOnThisMachine: boolean, say: (line: string) => void) {
   const { isDirectory, texts, inventory } = await loadInventoryFiles(file)
   if (isDirectory)
     throw new UsageError(
@@ -41,8 +41,26 @@ export async function copyInventory(
   for (const { name, workDir } of hosts.filter(({ ssh }) => ssh.without === 'local')) {
     document.setIn(['hosts', name, 'workDir'], localWorkDir)
     say(
-      `The worker can write only below ${localWorkDir}, which replaces ${workDir} for ${name}. Move any backups on ${name} there, and keep its binaries below /opt or /usr.`,
+      `The worker can write only below ${localWorkDir}, which replaces ${workDir} for ${name}. Move any backups on ${name} there.`,
     )
+  }
+  const binaries = new Map<string, string>()
+  for (const { name, managed, etcd } of Object.values(inventory.clusters)) {
+    const host = managed?.workHost ?? ''
+    const { binDir = '', cachedBinDir = binDir } = etcd[host] ?? {}
+    if (inventory.hosts[host]?.ssh.without !== 'local' || !isHidden(cachedBinDir)) continue
+    const from = [binDir, cachedBinDir].find((directory) => existsSync(`${directory}/etcd`))
+    if (!isOnThisMachine || from === undefined) {
+      say(
+        `The worker cannot see ${binDir}, so backups of ${name} will fail. Put its etcd binaries below /opt, and change etcd.binDir.`,
+      )
+      continue
+    }
+    const to = `/usr/local/lib/quorate-etcd/clusters/${name}`
+    for (const program of ['etcd', 'etcdctl', 'etcdutl'])
+      if (existsSync(`${from}/${program}`)) binaries.set(`${to}/${program}`, `${from}/${program}`)
+    const ofHost = ['hosts', host, 'etcd', 'binDir']
+    document.setIn(document.hasIn(ofHost) ? ofHost : ['clusters', name, 'etcd', 'binDir'], to)
   }
   const files = new Map<string, Buffer>()
   const copy = (path: string): string => {
@@ -70,5 +88,6 @@ export async function copyInventory(
       }
     },
   })
-  return files.set('inventory.yaml', Buffer.from(document.toString({ lineWidth: 0 })))
+  files.set('inventory.yaml', Buffer.from(document.toString({ lineWidth: 0 })))
+  return { files, binaries }
 }

@@ -70,7 +70,7 @@ export async function setUpPostgres(
   database: InstallDatabase,
   services: readonly InstalledService[],
   root: string,
-  dump?: string,
+  { sqlTool, dump }: { readonly sqlTool: string; readonly dump: string | undefined },
 ): Promise<void> {
   const { sql, passwordOf, urlOf } = database
   const users = services.filter(({ audit }) => audit).map(({ name }) => name)
@@ -106,16 +106,14 @@ export async function setUpPostgres(
   await closeAfter(await openPostgresStore(urlOf('owner', root)), (log) =>
     nameSealKey(log, openSealKey(`${root}/worker/seal.pem`)),
   )
-  setUpTemporalTables(database)
+  setUpTemporalTables(database, sqlTool)
 }
 
 /** Both commands skip what is done already. Source: Temporal, tools/common/schema. */
-function setUpTemporalTables({
-  env: { PGHOST, PGPORT },
-  hasTls,
-  ca = '',
-  passwordOf,
-}: InstallDatabase): void {
+function setUpTemporalTables(
+  { env: { PGHOST, PGPORT }, hasTls, ca = '', passwordOf }: InstallDatabase,
+  sqlTool: string,
+): void {
   const env = {
     SQL_PLUGIN: 'postgres12',
     SQL_HOST: PGHOST,
@@ -126,7 +124,7 @@ function setUpTemporalTables({
     SQL_TLS_CA_FILE: ca,
   }
   for (const store of ['temporal', 'visibility']) {
-    const tool = ['temporal-sql-tool', `--db=quorate_${store}`]
+    const tool = [sqlTool, `--db=quorate_${store}`]
     outputOf([...tool, 'setup-schema', '--version=0.0'], { env })
     outputOf([...tool, 'update-schema', `--schema-name=postgresql/v12/${store}`], { env })
   }

@@ -55,6 +55,7 @@ export function etcdLayout(source: EtcdInventory, cluster: EtcdClusterSource, ho
     ...(etcd.walDir !== undefined && { walDir: withoutSlash(etcd.walDir) }),
     binDir: etcd.binDir ?? '/usr/local/bin',
     ...(service.manager === 'static-pod' && broughtPrograms(source, host)),
+    ...(cluster.managed && outsideCache(source, host, etcd.binDir)),
     service,
     config: configFrom(service, etcd.config),
   }
@@ -79,6 +80,17 @@ export const versionsDirOf = ({ versionsDir, binDir }: Pick<EtcdLayout, 'version
 function broughtPrograms(source: EtcdInventory, host: string) {
   const versionsDir = `${workDirOf(source, host)}/etcd`
   return { binDir: `${versionsDir}/current`, versionsDir }
+}
+
+/** Where the worker's own machine keeps the binaries of a version, as the work host of a managed cluster. */
+export const keptBinDir = (workDir: string, version: string): string => `${workDir}/etcd/${version}`
+
+/** Inventories from 0.4.0 point into Quorate's cache, which anyone may clear. Runs use a copy of those binaries. */
+function outsideCache(source: EtcdInventory, host: string, binDir = '') {
+  const [, version] = /\/etcd-(\d+\.\d+\.\d+)-(?:linux|darwin)-(?:x64|arm64)$/.exec(binDir) ?? []
+  const isLocal = (source.hosts[host]?.ssh?.transport ?? source.defaults.ssh?.transport) === 'local'
+  if (version === undefined || !isLocal) return undefined
+  return { binDir: keptBinDir(workDirOf(source, host), version), cachedBinDir: binDir }
 }
 
 /** Returns the etcd configuration file. A static pod always uses its manifest, regardless of the defaults. */

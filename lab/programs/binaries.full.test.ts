@@ -145,7 +145,7 @@ test('the error says what was tried, why it failed and what to do', async () => 
     new BinaryMissingError(
       'Etcd 3.7.3 is required but could not be installed (the PATH: no etcd, no etcdctl, no etcdutl; ' +
         'the official release: no answer from example.org (ENOTFOUND); a build with Go: "go" is not on the PATH). ' +
-        'To fix this, put etcd, etcdctl and etcdutl 3.7 on the PATH, or install Go 1.26.0 or newer, then try again.',
+        'To fix this, put etcd, etcdctl and etcdutl 3.7 on the PATH, then try again.',
     ),
   )
   await expect(finder.etcd('3.7')).rejects.toBeInstanceOf(BinaryMissingError)

@@ -40,11 +40,12 @@ export function createDownloader(options: DownloaderOptions = {}) {
   }
 }
 
-/** Throws unless the bytes have the expected SHA-256, in hex. */
-export function assertSha256(bytes: Uint8Array, expected: string, what: string): void {
-  const actual = createHash('sha256').update(bytes).digest('hex')
+/** Throws unless the bytes have the expected SHA-256 or SHA-512, in hex. */
+export function assertDigest(bytes: Uint8Array, expected: string, what: string): void {
+  const bits = expected.length === 128 ? 512 : 256
+  const actual = createHash(`sha${bits}`).update(bytes).digest('hex')
   if (actual === expected.toLowerCase()) return
-  throw new Error(`${what} was rejected: its SHA-256 is ${actual}, not ${expected}`)
+  throw new Error(`${what} was rejected: its SHA-${bits} is ${actual}, not ${expected}`)
 }
 
 async function readBody(response: Response, host: string, stallTimeoutMs: number, limitBytes: number) {

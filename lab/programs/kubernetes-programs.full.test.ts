@@ -2,10 +2,8 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
-import type { Downloader } from './download.ts'
-import { findKubernetes, hasKubernetes, publishedLibraries, releaseMethod } from './kubernetes-programs.ts'
+import { findKubernetes, hasKubernetes } from './kubernetes-programs.ts'
 import { kubernetesVersion } from './pinned.ts'
 
 const programs = ['kubelet', 'kubeadm', 'kube-apiserver']
@@ -88,38 +86,4 @@ test('a given directory without the programs is named, and nothing else is tried
     `could not be installed (QUORATE_KUBERNETES (${from}): it contains neither kubeadm nor kubeadm-`,
   )
   await expect(find({ QUORATE_KUBERNETES: 'here' })).rejects.toThrow('must be an absolute path')
-})
-
-test('a program of the release must have its published checksum', async () => {
-  const asked: string[] = []
-  const downloader = (sum: string): Downloader => ({
-    async bytes(url) {
-      asked.push(url)
-      return Buffer.from(url.endsWith('.sha256') ? sum : 'program')
-    },
-  })
-  const to = place('to', {})
-  const right = createHash('sha256').update('program').digest('hex')
-  await releaseMethod(downloader(right)).install(to, () => undefined)
-  expect(readFileSync(join(to, 'kube-apiserver'), 'utf8')).toBe('program')
-  expect(asked[1]).toMatch(/^https:\/\/dl\.k8s\.io\/release\/v1\.33\.5\/bin\/linux\/\w+\/kubelet$/)
-  await expect(releaseMethod(downloader('0'.repeat(64))).install(to, () => undefined)).rejects.toThrow(
-    /kubelet was rejected: its SHA-256 is/,
-  )
-})
-
-test('a build replaces the libraries in the source tree by the published ones', () => {
-  const goMod = `require (
-	k8s.io/api v0.0.0
-)
-
-replace (
-	k8s.io/api => ./staging/src/k8s.io/api
-	k8s.io/client-go => ./staging/src/k8s.io/client-go
-)
-`
-  expect(publishedLibraries(goMod)).toEqual([
-    'replace k8s.io/api => k8s.io/api v0.33.5',
-    'replace k8s.io/client-go => k8s.io/client-go v0.33.5',
-  ])
 })

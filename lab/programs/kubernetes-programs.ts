@@ -1,10 +1,10 @@
 import { createReadStream, createWriteStream, existsSync } from 'node:fs'
-import { chmod, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { chmod, copyFile } from 'node:fs/promises'
 import { isAbsolute, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
-import { z } from 'zod'
-import { assertSha256, createDownloader, type Downloader } from './download.ts'
+import { createDownloader } from './download.ts'
+import { type GoBuild, goBuildMethod } from './go-build.ts'
 import {
   BinaryMissingError,
   cacheDirectory,
@@ -14,10 +14,9 @@ import {
   PLATFORM,
   type ProgramSet,
 } from './install.ts'
-import { kubernetesNeedsGo, kubernetesRelease, kubernetesVersion } from './pinned.ts'
+import { kubernetesRelease, kubernetesVersion } from './pinned.ts'
 import { readPrintedVersion, programOnPath, checkVersions } from './program.ts'
-import { runCommand } from './run-command.ts'
-import { goEnvironment, type InstallMethod } from './ways.ts'
+import { type InstallMethod, releaseArchiveMethod } from './ways.ts'
 
 /** Absolute paths of the binaries of one Kubernetes version. */
 export interface KubernetesPrograms {
@@ -76,7 +75,9 @@ export function hasKubernetes(environment: NodeJS.ProcessEnv = process.env): boo
 
 function waysFor(given: string, build: boolean): readonly InstallMethod[] {
   if (given !== '') return [directoryMethod(given)]
-  return [releaseMethod(createDownloader()), ...(build ? [goWay] : [])]
+  const downloader = createDownloader()
+  const release = releaseArchiveMethod(kubernetesRelease(PLATFORM), programs, downloader)
+  return [release, ...(build ? [goBuildMethod(goBuild, downloader)] : [])]
 }
 
 type Program = Exclude<keyof KubernetesPrograms, 'version'>
@@ -124,62 +125,10 @@ function directoryMethod(from: string): InstallMethod {
   }
 }
 
-/** Downloads the official release binaries and verifies each against its published checksum. */
-export function releaseMethod(downloader: Downloader): InstallMethod {
-  return {
-    name: 'the official release',
-    async install(directory, onProgress) {
-      for (const program of programs) {
-        const url = kubernetesRelease(program, kubernetesVersion, PLATFORM)
-        if (url === undefined) throw new Error('not available for this platform')
-        const sum = new TextDecoder().decode(await downloader.bytes(`${url}.sha256`)).trim()
-        onProgress(`downloading ${program}`)
-        const content = await downloader.bytes(url)
-        assertSha256(content, sum, program)
-        await writeFile(join(directory, program), content, { mode: 0o755 })
-      }
-    },
-  }
-}
-
-/**
- * Builds the binaries with Go. The Kubernetes go.mod points its libraries (`k8s.io/api` and others) at its own source
- * tree, but Go ignores such replacements in a dependency. The build uses their published versions (`v0.33.5`) instead.
- */
-const goWay: InstallMethod = {
-  name: 'a Go build',
-  async install(directory, onProgress) {
-    const source = join(directory, 'source')
-    const go = (...args: readonly string[]) =>
-      runCommand('go', args, { cwd: source, env: goEnvironment(), timeoutMs: 120 * 60_000 })
-    await mkdir(source)
-    const goMod = (...lines: readonly string[]) =>
-      writeFile(
-        join(source, 'go.mod'),
-        `module quorate.invalid/kubernetes\n\ngo ${kubernetesNeedsGo}\n\n${lines.join('\n')}\n`,
-      )
-    await goMod()
-    onProgress('fetching the sources for a Go build')
-    const module = `k8s.io/kubernetes@v${kubernetesVersion}`
-    const { GoMod } = z
-      .object({ GoMod: z.string() })
-      .parse(JSON.parse(await go('mod', 'download', '-json', module)))
-    await goMod(
-      `require k8s.io/kubernetes v${kubernetesVersion}`,
-      ...publishedLibraries(await readFile(GoMod, 'utf8')),
-    )
-    onProgress('building with Go (about half an hour, first time only)')
-    const version = `-X k8s.io/component-base/version.gitVersion=v${kubernetesVersion}`
-    const packages = programs.map((program) => `k8s.io/kubernetes/cmd/${program}`)
-    await go('build', '-trimpath', `-ldflags=-s -w ${version}`, '-o', `${directory}/`, ...packages)
-    await rm(source, { recursive: true })
-  },
-}
-
-/** Returns go.mod lines that replace the in-tree Kubernetes libraries with the published ones. */
-export function publishedLibraries(goMod: string): string[] {
-  const library = kubernetesVersion.replace(/^1\./, '0.')
-  return [...goMod.matchAll(/^\s*(k8s\.io\/\S+) => \.\/staging\//gm)].map(
-    ([, name]) => `replace ${name} => ${name} v${library}`,
-  )
+/** The recipe replaces the libraries in the Kubernetes source tree (`k8s.io/api` and others) with the published ones. */
+const goBuild: GoBuild = {
+  recipe: `kubernetes-${kubernetesVersion}`,
+  packages: Object.fromEntries(programs.map((program) => [program, `k8s.io/kubernetes/cmd/${program}`])),
+  takes: 'about half an hour',
+  linkerFlags: `-X k8s.io/component-base/version.gitVersion=v${kubernetesVersion}`,
 }

@@ -1,6 +1,7 @@
 /**
- * The versions, URLs and checksums of the programs that Quorate installs. To upgrade a program, change them here.
- * Wheel checksums are listed on their PyPI pages.
+ * The versions, URLs and digests of the programs that Quorate installs. To upgrade a program, change them here and in go/
+ * or synapse-requirements.txt. Nothing is downloaded without a digest from these files. Wheel checksums are listed on
+ * their PyPI pages.
  */
 
 export type EtcdMinor = '3.4' | '3.5' | '3.6' | '3.7'
@@ -14,9 +15,6 @@ export const etcdVersions: Readonly<Record<EtcdMinor, string>> = {
   '3.6': '3.6.16',
   '3.7': '3.7.3',
 }
-
-/** The Go version required by the go.mod of these etcd versions. */
-export const etcdNeedsGo = '1.26.0'
 
 export const etcdPrograms = ['etcd', 'etcdctl', 'etcdutl'] as const
 
@@ -32,89 +30,31 @@ export const etcdDebianPackages = ['etcd-server', 'etcd-client'] as const
 
 export const temporalVersion = '1.9.1'
 
-/** The production Temporal server version, and the Go version that builds it (its go.mod sets the minimum). */
+/** The versions of the production Temporal server and its UI. */
 export const temporalServerVersion = '1.32.4'
-export const temporalServerGo = '1.27.3'
+export const temporalUiVersion = '2.54.1'
+
+/** The Go that is downloaded for a build if the machine has none that is new enough. */
+export const goVersion = '1.27.3'
 
 export const temporalTestServerVersion = '1.40.0'
 
 /** The version of kubelet, kubeadm and kube-apiserver in the hosts lab. */
 export const kubernetesVersion = '1.33.5'
 
-/** The Go version required by the go.mod of this Kubernetes version. */
-export const kubernetesNeedsGo = '1.24.0'
-
-/** Synapse, the Matrix server, and its dependencies. All have wheels for Linux with Python 3.11 or newer. */
+/** Synapse, the Matrix server. It and its dependencies have wheels for Linux with Python 3.11 or newer. */
 export const synapseVersion = '1.163.2'
 
-export const synapsePackages: readonly string[] = [
-  'annotated-types==0.8.0',
-  'attrs==26.1.0',
-  'Automat==25.4.16',
-  'bcrypt==5.1.0',
-  'bleach==6.4.0',
-  'canonicaljson==2.0.0',
-  'certifi==2026.10.19.post1',
-  'cffi==2.1.1',
-  'charset-normalizer==3.5.3',
-  'constantly==23.10.4',
-  'cryptography==51.0.1',
-  'hyperlink==21.0.0',
-  'idna==3.22',
-  'ijson==3.6.0',
-  'immutabledict==4.3.1',
-  'Incremental==24.11.0',
-  'Jinja2==3.1.6',
-  'jsonschema==4.26.0',
-  'jsonschema-specifications==2025.9.1',
-  'MarkupSafe==3.0.4',
-  'matrix-common==1.3.0',
-  `matrix-synapse==${synapseVersion}`,
-  'msgpack==1.2.4',
-  'multipart==2.0.2',
-  'netaddr==1.3.0',
-  'packaging==26.4',
-  'phonenumbers==9.0.45',
-  'pillow==13.0.0',
-  'prometheus_client==0.27.0',
-  'pyasn1==0.6.5',
-  'pyasn1_modules==0.4.2',
-  'pycparser==3.12',
-  'pydantic==2.14.4',
-  'pydantic_core==2.50.5',
-  'pymacaroons==0.13.0',
-  'PyNaCl==1.6.2',
-  'pyOpenSSL==26.5.1',
-  'pyparsing==3.3.3',
-  'pyrsistent==0.20.0',
-  'python-multipart==0.0.34',
-  'PyYAML==6.0.5',
-  'referencing==0.37.0',
-  'requests==2.34.2',
-  'rpds-py==2026.9.1',
-  'semantic-version==2.10.0',
-  'service-identity==26.1.0',
-  'setuptools-rust==1.14.0',
-  'signedjson==1.1.4',
-  'six==1.17.0',
-  'sortedcontainers==2.4.0',
-  'treq==26.7.0',
-  'Twisted==26.10.0',
-  'typing-inspection==0.4.5',
-  'typing_extensions==4.16.0',
-  'unpaddedbase64==2.1.0',
-  'urllib3==2.8.1',
-  'webencodings==0.6.1',
-  'zope.interface==8.7',
-]
-
-/**
- * A release archive and the file that lists the SHA-256 of every archive in the release. The checksums are not pinned
- * here. They detect a corrupted download, but not a replacement of both the archive and the checksum file.
- */
 export interface ReleaseArchive {
   readonly url: string
-  readonly sumsUrl: string
+  /** Its SHA-256 or SHA-512, in hex. */
+  readonly digest: string
+}
+
+export interface GoToolchain {
+  readonly url: string
+  /** Its digest, as in a go.sum. */
+  readonly sum: string
 }
 
 /** A file on PyPI. It can come from any mirror because its SHA-256 is pinned. */
@@ -126,38 +66,70 @@ export interface Wheel {
   readonly sha256: string
 }
 
-/** Undefined for platforms without releases. Source: etcd's scripts/release.sh. */
+/** Undefined unless the archive has a digest below. Source: etcd's scripts/release.sh. */
 export function etcdRelease(version: string, platform: MachinePlatform): ReleaseArchive | undefined {
-  const target = releaseTargets[platform]
-  if (target === undefined) return undefined
-  const base = `https://github.com/etcd-io/etcd/releases/download/v${version}`
+  const target = releaseTargets[platform]?.replace('_', '-')
   const suffix = platform.startsWith('darwin') ? 'zip' : 'tar.gz'
-  return {
-    url: `${base}/etcd-v${version}-${target.replace('_', '-')}.${suffix}`,
-    sumsUrl: `${base}/SHA256SUMS`,
-  }
+  return release(
+    `https://github.com/etcd-io/etcd/releases/download/v${version}`,
+    `etcd-v${version}-${target}.${suffix}`,
+  )
 }
 
-/** Undefined for platforms without releases. Source: temporalio/cli, .goreleaser.yml. */
-export function temporalRelease(version: string, platform: MachinePlatform): ReleaseArchive | undefined {
-  const target = releaseTargets[platform]
-  if (target === undefined) return undefined
-  const base = `https://github.com/temporalio/cli/releases/download/v${version}`
-  return { url: `${base}/temporal_cli_${version}_${target}.tar.gz`, sumsUrl: `${base}/checksums.txt` }
+/** Undefined unless the archive has a digest below. Source: temporalio/cli, .goreleaser.yml. */
+export const temporalRelease = (version: string, platform: MachinePlatform): ReleaseArchive | undefined =>
+  release(
+    `https://github.com/temporalio/cli/releases/download/v${version}`,
+    `temporal_cli_${version}_${releaseTargets[platform]}.tar.gz`,
+  )
+
+/** Source of the URLs and digests: Kubernetes, CHANGELOG/CHANGELOG-1.33.md, "Server Binaries" of v1.33.5. */
+export const kubernetesRelease = (platform: MachinePlatform): ReleaseArchive | undefined =>
+  release(
+    `https://dl.k8s.io/v${kubernetesVersion}`,
+    `kubernetes-server-${releaseTargets[platform]?.replace('_', '-')}.tar.gz`,
+  )
+
+function release(base: string, archive: string): ReleaseArchive | undefined {
+  const digest = releaseDigests[archive]
+  return digest === undefined ? undefined : { url: `${base}/${archive}`, digest }
 }
 
 /**
- * Returns a binary's download URL, or undefined for platforms without server builds. Append `.sha256` for its checksum.
- * Source: Kubernetes documentation, "Installing kubeadm", "Without a package manager".
+ * Each digest of etcd and Temporal is one that at least two unrelated public repositories pin for that archive. A
+ * platform without a digest gets a Go build instead.
  */
-export function kubernetesRelease(
-  program: string,
-  version: string,
-  platform: MachinePlatform,
-): string | undefined {
-  if (!platform.startsWith('linux-')) return undefined
-  const target = releaseTargets[platform]?.replace('_', '/')
-  return target && `https://dl.k8s.io/release/v${version}/bin/${target}/${program}`
+const releaseDigests: Readonly<Record<string, string>> = {
+  'etcd-v3.5.35-linux-amd64.tar.gz': 'ca9f94cdc80be66923ef571d82b128819d0f5f3aa9f01522bafd991618ee29d1',
+  'etcd-v3.6.16-linux-amd64.tar.gz': 'c8c0d96d8292ef085deabbf735e9561d3d396768e4d606df005aa25964f21911',
+  'etcd-v3.7.3-linux-amd64.tar.gz': '5dfa9cc3b3ce3b4b491fbcc2057d3daa166bcc6676f743fcd20f8e5760cb9775',
+  'etcd-v3.7.3-linux-arm64.tar.gz': 'ce4c08f5f43d99f0d1993552ce2906829c0366077a97e5e52529337f151a29fb',
+  'temporal_cli_1.9.1_linux_amd64.tar.gz': '09a0326a51db84d02735e53542b9ebd8c4758daf47482a9ab0abce15844e60d5',
+  'temporal_cli_1.9.1_linux_arm64.tar.gz': '6c57c352d52fc3df34412376fd9ba6f74b7e3ace8e426e6cba8600156d36a145',
+  'temporal_cli_1.9.1_darwin_amd64.tar.gz':
+    '48cdd6c84c56e27ae8e4d9a47052b89289a9c552dee029b49dd312c6fb72873f',
+  'temporal_cli_1.9.1_darwin_arm64.tar.gz':
+    '41e0425378fcb4fb5766340b97435e20fe47bbff2d7bf644ec2d51f7662b7c56',
+  'kubernetes-server-linux-amd64.tar.gz':
+    'b48edac93e28565aa44c431099004de38a3ea896e1ebc4ecfe9ebe3eb712c5fd28ad721ef287ff970b0ad1b83f5dfbaeaca8258ede36e795b08803381a322e19',
+  'kubernetes-server-linux-arm64.tar.gz':
+    'd8e5992b240b1f174bcd84e1de5a901605d93e7e343551730477edd1c4066afcf834be174106135794a63bcf869b99aa500e17cae4238f0be68cb054eb6c6729',
+}
+
+/** `proxies` is the value of GOPROXY. Source: https://go.dev/doc/toolchain, "Downloading toolchains". */
+export function goToolchain(platform: MachinePlatform, proxies = ''): GoToolchain | undefined {
+  const sum = goSums[platform]
+  const [proxy = 'https://proxy.golang.org'] = /https?:[^,|]*[^,|/]/.exec(proxies) ?? []
+  const version = `v0.0.1-go${goVersion}.${releaseTargets[platform]?.replace('_', '-')}`
+  return sum === undefined ? undefined : { url: `${proxy}/golang.org/toolchain/@v/${version}.zip`, sum }
+}
+
+/** From `go mod download -json golang.org/toolchain@VERSION`, which compares them with sum.golang.org. */
+const goSums: Readonly<Record<MachinePlatform, string>> = {
+  'linux-x64': 'h1:r0ub+FnqzZxoWm/dSUOI9DcIqYWn/mNYGFJcv7PyBzs=',
+  'linux-arm64': 'h1:VY4gDzfxOrsM17J2qtgZgiAIsWhp7XWK1jMfE3kXV0s=',
+  'darwin-x64': 'h1:lNZeEEL2d/WCVokXuF1aGUU66U7zkfcDLoxktzPJdQY=',
+  'darwin-arm64': 'h1:yCdfDZ+GhmDNz9efAMlsprJWmFX/baYtnSkwvgeWipA=',
 }
 
 export function temporalWheel(platform: MachinePlatform): Wheel | undefined {

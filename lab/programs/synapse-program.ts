@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process'
-import { rm, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { packageRoot } from '../layout.ts'
 import { BinaryMissingError, installOrThrow, PLATFORM } from './install.ts'
-import { synapsePackages, synapseVersion } from './pinned.ts'
+import { synapseVersion } from './pinned.ts'
 import { runCommand } from './run-command.ts'
 import { type InstallMethod, type OnProgress, runPip } from './ways.ts'
 
@@ -41,16 +42,16 @@ const SYNAPSE = 'synapse'
 const pipWay: InstallMethod = {
   name: 'the PyPI wheels via pip',
   async install(directory, onProgress) {
-    const list = join(directory, 'requirements.txt')
-    await writeFile(list, `${synapsePackages.join('\n')}\n`)
+    // Written by `uv pip compile --no-deps --generate-hashes`.
+    const list = join(packageRoot(), 'lab/programs/synapse-requirements.txt')
     onProgress('installing with pip (about two minutes, first time only)')
     const args = [
       '--root-user-action=ignore',
+      '--require-hashes',
       `--target=${join(directory, 'packages')}`,
       `--requirement=${list}`,
     ]
     await runPip('install', args, 15 * 60_000)
-    await rm(list)
     await writeFile(join(directory, SYNAPSE), LAUNCHER, { mode: 0o755 })
   },
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { runCommand } from '../../lab/programs/run-command.ts'
-import { goEnvironment } from '../../lab/programs/ways.ts'
+import { goEnvironment } from '../../lab/programs/go-build.ts'
 import type { RegisterOperation } from './history.ts'
 
 /** Returns Porcupine's verdict: `Ok`, `Illegal`, or `Unknown` after its time limit. Needs Go and the module proxy. */

@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process'
-import { readdirSync, renameSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Etcd3 } from 'etcd3'
+import { parse } from 'yaml'
 import { planRun } from '../../client/plan-run.ts'
 import { approve, waitingOf, failureMessage } from '../hosts/decisions.ts'
 import { campaignTest, sampled } from '../support/breadth.ts'
@@ -79,6 +80,19 @@ describe.each(
     expect(await client.getAll().strings()).toEqual({ '/app/a': 'old' })
     await run('etcd-undo-keys', { host: 'worker', path: /path=(\S+)/.exec(undo)?.[1] })
     expect(await client.getAll().strings()).toEqual({})
+  })
+
+  test('backups need no cache, even with an inventory that points there', async () => {
+    const { binDir } = parse(readFileSync(world.lab.inventory, 'utf8')).clusters.demo.etcd
+    expect(dirname(binDir)).toBe(join(world.directory, 'work/etcd'))
+    const cached = join(world.directory, `etcd-${basename(binDir)}-linux-x64`)
+    editInventory(world.lab.inventory, ['clusters', 'demo', 'etcd', 'binDir'], cached)
+    renameSync(binDir, `${cached}.cleared`)
+    expect(await failureMessage(await start('etcd-backup'))).toContain('quorate inventory discover')
+    renameSync(`${cached}.cleared`, cached)
+    await run('etcd-inspect')
+    rmSync(cached, { recursive: true })
+    expect((await run('etcd-backup')).keys).toBe(await client.getAll().count())
   })
 
   campaignTest(

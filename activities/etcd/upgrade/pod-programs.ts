@@ -4,6 +4,7 @@ import { ActionError } from '../../common/failure.ts'
 import type { CommandSent } from '../../host/ssh/hosts.ts'
 import { whyFailed } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from '../managers/manager.ts'
+import { keepCachedBinaries } from './cached-binaries.ts'
 import { findPresentImage } from './pod-image.ts'
 import { findProgramSource } from './can-stage.ts'
 import { stageOn } from './stage.ts'
@@ -13,6 +14,7 @@ import type { ObserverAt } from '../../engine/action/environment.ts'
 
 /**
  * Installs the etcd binaries on static pod hosts on demand, because these hosts only have etcd inside a container.
+ * Likewise copies those of a work host out of the cache.
  *
  * Returns a function that creates a command observer. Before the first command that needs the binaries, the observer
  * installs them in the work directory and links `binDir` to the version that `findPresentImage` returns.
@@ -39,7 +41,9 @@ export function withEtcdBinaries(bare: ActionContext, observer: ObserverAt): Obs
 function clusterNeeding({ clusters }: Inventory, { host, argv }: CommandSent): Cluster | undefined {
   return Object.values(clusters).find(({ etcd }) => {
     const layout = Object.hasOwn(etcd, host) ? etcd[host] : undefined
-    if (layout === undefined || !serviceManager(layout.service).needsProgramsBrought) return false
+    if (layout === undefined) return false
+    if (layout.cachedBinDir === undefined && !serviceManager(layout.service).needsProgramsBrought)
+      return false
     return argv.some((word) => word === layout.binDir || word.startsWith(`${layout.binDir}/`))
   })
 }
@@ -55,6 +59,7 @@ function inTurn(host: string, work: () => Promise<void>): Promise<void> {
 
 async function bring(host: EtcdHost): Promise<void> {
   const { name, remote, layout } = host
+  if (layout.cachedBinDir !== undefined) return keepCachedBinaries(layout)
   const { binDir, versionsDir = '' } = layout
   const { image, version, link } = await findPresentImage(host)
   const directory = `${versionsDir}/${version}`

@@ -102,7 +102,8 @@ async function writeMember(
   const without = parts.hasControllers ? [] : ['control-plane/controller-manager']
   await runKubeadm(parts.programs.kubeadm, upper, settings, initWithout(...without))
   const manifest = join(upper, manifests, 'etcd.yaml')
-  if (parts.etcd.version.startsWith('3.7.')) writeFileSync(manifest, asKubeadm137(readFileSync(manifest, 'utf8')))
+  if (parts.etcd.version.startsWith('3.7.'))
+    writeFileSync(manifest, asKubeadm137(readFileSync(manifest, 'utf8')))
   const member = {
     name: host.name,
     'data-dir': join(upper, dataDir),

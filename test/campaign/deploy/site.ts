@@ -1,11 +1,10 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
-import { assertSha256, createDownloader } from '../../../lab/programs/download.ts'
+import { assertDigest, createDownloader } from '../../../lab/programs/download.ts'
 import { installOrThrow } from '../../../lab/programs/install.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
-import { findTemporalServer } from '../../../lab/programs/temporal-server-programs.ts'
-import { fastGoFlags } from '../../../lab/programs/ways.ts'
+import { findTemporalServer, findTemporalUi } from '../../../lab/programs/temporal-server-programs.ts'
 import { install, packInto } from '../../support/package.ts'
 import { until } from '../../support/until.ts'
 
@@ -20,23 +19,12 @@ async function cached(
   return join(await installOrThrow(set, 'Check the network', {}), file)
 }
 
-const findUi = () =>
-  cached('temporal-ui-2.54.1', 'ui-server', async (directory) => {
-    const options = { cwd: directory, env: { ...process.env, GOBIN: directory }, timeoutMs: 1_800_000 }
-    await runCommand(
-      'go',
-      ['install', ...fastGoFlags, 'github.com/temporalio/ui-server/v2/cmd/server@v2.54.1'],
-      options,
-    )
-    renameSync(join(directory, 'server'), join(directory, 'ui-server'))
-  })
-
 const findKeycloak = () =>
   cached('keycloak-26.0.7', 'keycloak.tgz', async (directory) => {
     const bytes = await createDownloader({ answerTimeoutMs: 60_000 }).bytes(
       'https://repo.maven.apache.org/maven2/org/keycloak/keycloak-quarkus-dist/26.0.7/keycloak-quarkus-dist-26.0.7.tar.gz',
     )
-    assertSha256(bytes, 'a6d770bbf55625781f1225a54a130839cdc1dd4ad5b3b4bbb18c9ac8bca8f8ae', 'Keycloak')
+    assertDigest(bytes, 'a6d770bbf55625781f1225a54a130839cdc1dd4ad5b3b4bbb18c9ac8bca8f8ae', 'Keycloak')
     writeFileSync(join(directory, 'keycloak.tgz'), bytes, { mode: 0o755 })
   })
 
@@ -75,7 +63,7 @@ const realm = (urls: readonly string[]) => ({
 export async function startSite(directory: string) {
   const [{ server, sqlTool }, ui, keycloak] = [
     await findTemporalServer(),
-    await findUi(),
+    await findTemporalUi(),
     await findKeycloak(),
   ]
   const prefix = join(directory, 'prefix')
