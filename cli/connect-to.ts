@@ -4,16 +4,11 @@ import { setting } from './command.ts'
 import type { Up } from './home.ts'
 import { keysOf, loginName } from './identity.ts'
 import { findOwnerKey } from '../client/owner-key.ts'
-import type { SigningKey } from '../client/signing.ts'
 
-/**
- * Connects to the configured Temporal server, or else to the one that `quorate up` started. `owner` is the signing key
- * for the `--local` servers.
- */
+/** Connects to the configured Temporal server, or else to the one that `quorate up` started. */
 export async function connectTo(
   environment: NodeJS.ProcessEnv,
   up: Up | undefined,
-  owner?: SigningKey,
 ): Promise<TemporalConnection> {
   // The Temporal client is slow to load, so import it only when a command needs it.
   const { openConnection } = await import('../client/connection.ts')
@@ -25,7 +20,7 @@ export async function connectTo(
     identity: loginName(environment),
     keys: () => ({
       ...keysOf(environment),
-      owner: owner ?? findOwnerKey({ ...environment, ...(up && { QUORATE_STATE: up.state }) }),
+      owner: findOwnerKey({ ...environment, ...(up && { QUORATE_STATE: up.state }) }),
     }),
     uiUrl: uiUrl === undefined ? up?.uiUrl : pageUrl(uiUrl.trim()),
     fallback: up,

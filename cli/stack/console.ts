@@ -1,7 +1,6 @@
 import type { Archive } from '../../audit/record/archive.ts'
 import { serveListener } from '../../audit/site/serve.ts'
 import type { VerifyOptions } from '../../audit/verify/verify.ts'
-import type { SigningKey } from '../../client/signing.ts'
 import { createConsole } from '../../console/console.ts'
 import type { Entrance } from '../../console/login.ts'
 import { connectTo } from '../connect-to.ts'
@@ -16,8 +15,6 @@ interface StackConsole {
   readonly entrance: Entrance
   readonly verify: VerifyOptions
   readonly environment: NodeJS.ProcessEnv
-  /** The key of the user who owns the `--local` servers. */
-  readonly owner: SigningKey | undefined
   readonly log: (line: string) => void
 }
 
@@ -29,7 +26,6 @@ export async function startConsole({
   entrance,
   verify,
   environment: given,
-  owner,
   log,
 }: StackConsole) {
   const environment = {
@@ -38,7 +34,7 @@ export async function startConsole({
     QUORATE_STATE: up.state,
     QUORATE_TEMPORAL_UI: up.uiUrl,
   }
-  const connection = await connectTo(environment, undefined, owner)
+  const connection = await connectTo(environment, undefined)
   const ui = { base: up.uiUrl, namespace: up.namespace }
   const site = await serveListener(
     createConsole({ ...entrance, connection, store, verify, ui, log, files: consoleFiles(environment) }),

@@ -5,7 +5,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { queryRun } from '../../client/query.ts'
 import { describeRun } from '../../client/run.ts'
-import { openSigningKey } from '../../client/signing.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
 import { isAlive, startedTicks, tryLock } from '../../lab/lock.ts'
@@ -83,8 +82,6 @@ export async function withLocalStack<Answer>(
   })
 }
 
-const ownerKey = ({ directory }: Local) => openSigningKey(join(directory, 'owner.pem'), 'owner')
-
 /** Advice for a stale PID: after a reboot, an unrelated process may have the PID of the killed command. */
 const ifStale = ({ directory }: Local): string =>
   `If that process is not Quorate, remove running/ and up.json in ${directory}.`
@@ -109,7 +106,7 @@ async function joined<Answer>(session: Session, up: Up, use: Use<Answer>): Promi
     throw new UsageError(
       `Process ${up.pid} is already running the servers for ${local.inventory}. Wait for it to exit, or stop it.`,
     )
-  const connection = await connectTo(session.environment, up, ownerKey(local)).catch((error: Error) => {
+  const connection = await connectTo(session.environment, up).catch((error: Error) => {
     error.message = `The local Temporal server of process ${up.pid} is not responding. ${ifStale(local)}`
     throw error
   })
@@ -145,7 +142,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
   let withdraw = (): void => undefined
   try {
     let up = announcement('local', servers, inventory, environment)
-    connection = await connectTo(environment, up, ownerKey(local))
+    connection = await connectTo(environment, up)
     const open = await readOpenRuns(connection, local)
     forgetUnknown(session, open)
     const same = sameRun(session, open)
@@ -156,7 +153,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
       // initial snapshot.
       // They act only for their owner, even if the settings are those of a team whose network protects Temporal.
       const brief = purpose === 'keeps' ? {} : { QUORATE_CONTINUOUS_BACKUP: 'off', QUORATE_TRUST: 'owner' }
-      const options = { inventory, environment: { ...environment, ...brief }, signal, owner: ownerKey(local) }
+      const options = { inventory, environment: { ...environment, ...brief }, signal }
       up = { ...up, consoleLogin: await servers.startWorker(options) }
       // Keep the token out of logs.
       if (purpose !== 'keeps' && terminal.keys)

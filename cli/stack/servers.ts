@@ -23,7 +23,6 @@ import {
 } from './worker-process.ts'
 import { startConsole } from './console.ts'
 import { createTemporalUi, uiLimits } from './temporal-ui.ts'
-import type { SigningKey } from '../../client/signing.ts'
 import { makeDirectory } from '../../disk/durable.ts'
 
 export interface ServersOptions {
@@ -47,7 +46,7 @@ export type Servers = Awaited<ReturnType<typeof startServers>>
 /** The servers without the control of the worker. */
 export type ServersInUse = Omit<Servers, 'startWorker' | 'stopWorker'>
 
-type WorkerStart = Pick<WorkerOptions, 'inventory' | 'environment' | 'signal'> & { owner?: SigningKey }
+type WorkerStart = Pick<WorkerOptions, 'inventory' | 'environment' | 'signal'>
 
 interface Stoppable {
   stop(): Promise<void>
@@ -115,7 +114,7 @@ export async function startServers({ directory, id, binary, runs, hosts, say, ..
       /** Set if the audit log pages and the Temporal UI require the console's token. */
       token: isPrivate ? token : undefined,
       /** Starts the worker and returns the console login link. */
-      async startWorker({ environment, owner, ...options }: WorkerStart): Promise<string> {
+      async startWorker({ environment, ...options }: WorkerStart): Promise<string> {
         const { address, namespace, uiUrl } = temporal
         const up = { address, namespace, uiUrl, inventory: options.inventory, state: directory }
         started.console = await startConsole({
@@ -125,7 +124,6 @@ export async function startServers({ directory, id, binary, runs, hosts, say, ..
           entrance,
           verify,
           environment,
-          owner,
           log: say,
         })
         worker = await startWorkerProcess({

@@ -97,7 +97,11 @@ export const snapshotExport = defineAction({
         token !== undefined &&
           !fits &&
           'The saved server token does not match this data, so it was not exported.',
-        managingPrograms[cluster.managed?.by ?? 'other'].restore(basename(path), basename(tokenPath)),
+        managingPrograms[cluster.managed?.by ?? 'other'].restore(
+          basename(path),
+          basename(tokenPath),
+          cluster.managed?.logins.flatMap((name) => cluster.etcd[name]?.dataDir ?? []),
+        ),
         isOnHold && `Let Patroni choose a primary: quorate run etcd-resume-patroni -c ${cluster.name}`,
         `Record the new timeline: quorate run etcd-backup -c ${cluster.name}`,
         'Delete the exported files and their copies, because they are not encrypted.',
