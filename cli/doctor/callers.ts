@@ -6,7 +6,7 @@ import {
   asOwner,
   identifiesCallers,
   ownerStep,
-  type Trust,
+  type CallerTrust,
   trustsEveryoneText,
 } from '../../dsl/policy/owner.ts'
 import { canonicalName } from '../../dsl/policy/person.ts'
@@ -20,7 +20,7 @@ const { ok, warning, problem } = findingsOf('policy')
 const trustRemedy = 'Unset it, unless your network lets only trusted users reach Temporal.'
 
 interface CallerSettings {
-  readonly trust: Trust | undefined
+  readonly trust: CallerTrust | undefined
   readonly policy: Policy | undefined
 }
 

@@ -6,7 +6,7 @@ import type { Policy } from './policy.ts'
 /** The values of QUORATE_TRUST. */
 export const trustLevels = ['owner', 'lab', 'everyone'] as const
 
-export type Trust = (typeof trustLevels)[number]
+export type CallerTrust = (typeof trustLevels)[number]
 
 export const ownerSigner = 'owner'
 

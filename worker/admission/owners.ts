@@ -3,7 +3,7 @@ import { digestOf } from '../../audit/record/chain.ts'
 import { StoreError } from '../../audit/record/store.ts'
 import { ownerKeyFiles } from '../../client/owner-key.ts'
 import { openSigningKey } from '../../client/signing.ts'
-import { ownerSigner, type Trust } from '../../dsl/policy/owner.ts'
+import { ownerSigner, type CallerTrust } from '../../dsl/policy/owner.ts'
 import type { Audience, Signature, SignedStatement } from '../../dsl/policy/signed.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
 import { isSignedWith } from '../../workflows/decisions/signature.ts'
@@ -16,7 +16,7 @@ export type Owners = Awaited<ReturnType<typeof openOwners>>
 interface OwnersOptions {
   readonly variables: WorkerVariables
   readonly audience: Audience
-  readonly trust: Trust | undefined
+  readonly trust: CallerTrust | undefined
   readonly archive: () => Promise<Archive>
   readonly breakGlass: boolean
 }
