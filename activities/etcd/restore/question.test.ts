@@ -59,7 +59,12 @@ test.each<[string, Values, Values, Values]>([
     'one host that cannot bump',
     {},
     { sent, snapshot: { ...snapshot, cannotBump: ['h2'] } },
-    { bumpBy: 0, raised: 100, asChosen: false, brief: expect.stringContaining('the revision goes back') },
+    {
+      bumpBy: 0,
+      raised: 100,
+      asChosen: false,
+      brief: expect.stringContaining('the revision goes back') as never,
+    },
   ],
   [
     'no bump, by choice',
