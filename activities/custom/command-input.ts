@@ -87,13 +87,15 @@ export async function withVariables({
   readonly run: string | readonly string[]
 }): Promise<RemoteCommand> {
   const argv = argvOf(run, stopOnError)
-  const variables = [...Object.entries(env), ...(await readSecrets(secrets, 'secret'))]
+  const received = await readSecrets(secrets, 'secret')
+  const variables = [...Object.entries(env), ...received]
   if (variables.length === 0) return { argv, stdin }
   const words = Buffer.from(
     variables.map(([name, value]) => `export ${name}=${shellCommand([value])}\n`).join(''),
   )
   return {
     shown: argv,
+    received,
     argv: ['sh', '-c', withEnvironment, 'quorate', `${words.length}`, ...argv],
     stdin: `${words.toString()}${stdin}`,
   }

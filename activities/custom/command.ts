@@ -5,7 +5,8 @@ import { jobKey } from '../engine/action/job-key.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import { JobFailed } from '../host/ssh/job.ts'
 import type { RemoteCommand, Exited } from '../host/ssh/remote-host.ts'
-import { redactedEnd } from '../common/redact/secrets.ts'
+import { withoutSecrets, withRedaction } from '../common/redact/leaving.ts'
+import { redactedEnd, secrets } from '../common/redact/secrets.ts'
 
 /** A user-defined command. */
 export interface CustomCommand {
@@ -44,14 +45,15 @@ export async function runChanging(asked: CustomCommand, context: ActionContext):
   const { argv, ...command } = asked.command
   const limited = { shown: argv, ...command, argv: ['timeout', ...limitsOf(context.timeoutMs), ...argv] }
   const { signal } = context
+  const redactor = secrets.including(command.received)
   const job = context.host(asked.host).job(jobKey(context), limited, { signal })
   const ended = await job.catch((error: unknown) => {
     if (error instanceof JobFailed) return { ...error.printed, code: error.code }
-    throw error
+    throw withoutSecrets(error, redactor)
   })
   if (ended.code === timedOut)
     throw new ActionError(
-      `The command on ${asked.host} timed out and was killed. Increase the timeout of the step.${saidBy(ended)}`,
+      `The command on ${asked.host} timed out and was killed. Increase the timeout of the step.${redactor.text(saidBy(ended))}`,
     )
   return resultOf(asked, ended)
 }
@@ -69,7 +71,10 @@ function limitsOf(timeoutMs: number): readonly string[] {
 }
 
 /** Returns a command's result. Throws if the exit code does not mean `done` or the output cannot be parsed. */
-export function resultOf({ host, exitCodes, read }: Omit<CustomCommand, 'command'>, ended: Exited): Result {
+export const resultOf = (asked: CustomCommand, ended: Exited): Promise<Result> =>
+  withRedaction(async () => judgeEnd(asked, ended), secrets.including(asked.command.received))
+
+function judgeEnd({ host, exitCodes, read }: CustomCommand, ended: Exited): Result {
   const { code, stdout } = ended
   const meaning = exitCodes[String(code)] ?? (code === 0 ? 'done' : 'failed')
   if (meaning === 'done') return { exitCode: code, returned: returnedBy(host, read, stdout) }

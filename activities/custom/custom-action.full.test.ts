@@ -68,10 +68,10 @@ run: 'printf "{\\"got\\":%s}" "$(cat)"'
 test.each(['host', 'worker'])(
   'a program on the %s gets its inputs as JSON, with secrets, and prints its outputs',
   async (on) => {
-    process.env['QUORATE_TEST_LABEL'] = 'geheimnis'
+    process.env['QUORATE_TEST_LABEL'] = 'zq7x'
     const inputs = { host: 'a', secretOf: 'env:QUORATE_TEST_LABEL' }
     expect(await run(`${head()}on: ${on}\n${host}${echo}`, inputs)).toEqual({
-      got: { host: 'a', secretOf: 'geheimnis', count: 3 },
+      got: { host: 'a', secretOf: '‹redacted secretOf›', count: 3 },
     })
   },
 )

@@ -84,7 +84,7 @@ async function perform(own: CustomAction, inputs: Values, context: ActionContext
   const command = await commandFrom(own, inputs, inventoryVariables(context, inputs))
   if (on === 'host') return (await (reads ? runReading : runChanging)(command, context)).returned
   const program = { ...command.command, reads, directory: dirname(own.file) }
-  return resultOf(command, await context.program(program)).returned
+  return (await resultOf(command, await context.program(program))).returned
 }
 
 async function commandFrom(
@@ -99,14 +99,15 @@ async function commandFrom(
     }),
   )
   const given = { ...inputs, ...Object.fromEntries(known) }
+  const command = await withVariables({
+    run,
+    env: { ...ofInventory, ...variablesFor(given) },
+    stdin: JSON.stringify(given),
+  })
   return {
     host: on === 'host' ? asText(inputs['host'] ?? '') : 'the worker machine',
     exitCodes: {},
-    command: await withVariables({
-      run,
-      env: { ...ofInventory, ...variablesFor(given) },
-      stdin: JSON.stringify(given),
-    }),
+    command: { ...command, received: known },
     read: (output) => (hasOutputs(spec) ? conformed(parsedJson(output), spec.output) : {}),
   }
 }

@@ -42,6 +42,16 @@ const read = (path: string, more = {}) =>
 const change = (path: string, more = {}) =>
   httpRequestChange.prepare({ url: `${base()}${path}`, ...more }).run(context as never)
 
+test('a short secret header is redacted from the answer', async () => {
+  process.env['QUORATE_TEST_PIN'] = 'zq7x'
+  const asked = {
+    body: 'zq7x',
+    secretHeaders: { pin: 'env:QUORATE_TEST_PIN' },
+    returns: { json: { got: 'string' } },
+  }
+  expect(await change('/silences', asked)).toMatchObject({ returned: { got: '‹redacted pin›' } })
+})
+
 test('sends JSON with a secret header, and reads a typed answer', async () => {
   process.env['QUORATE_TEST_AUTH'] = 'Bearer abcdef123'
   const asked = {

@@ -3,7 +3,8 @@ import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import type { HttpAnswer } from '../common/http/client.ts'
 import { readReturned, returnsInput } from '../common/redact/returned.ts'
-import { redactedEnd } from '../common/redact/secrets.ts'
+import { withRedaction } from '../common/redact/leaving.ts'
+import { redactedEnd, secrets } from '../common/redact/secrets.ts'
 import { addressAllowed, headerSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
 import { parseResult } from './command.ts'
 import { readSecrets } from './command-input.ts'
@@ -113,9 +114,11 @@ async function send(
   })
   const isExpected = statuses?.includes(answer.status) ?? (answer.status >= 200 && answer.status < 300)
   const { host } = new URL(url)
-  if (!isExpected) throw unexpected(host, answer, reads)
   const problem = `${host} returned status ${answer.status}, but the response is invalid`
-  return { status: answer.status, returned: parseResult(problem, () => readReturned(returns, answer.body)) }
+  return withRedaction(async () => {
+    if (!isExpected) throw unexpected(host, answer, reads)
+    return { status: answer.status, returned: parseResult(problem, () => readReturned(returns, answer.body)) }
+  }, secrets.including(hidden))
 }
 
 /**

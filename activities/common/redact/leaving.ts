@@ -1,30 +1,36 @@
-import { secrets } from './secrets.ts'
+import { type Redactor, secrets } from './secrets.ts'
 
 /** Runs a function whose result is sent outside this process, and redacts secrets from its result and errors. */
-export async function withRedaction<Result>(run: () => Promise<Result>): Promise<Result> {
+export async function withRedaction<Result>(
+  run: () => Promise<Result>,
+  redactor: Redactor = secrets,
+): Promise<Result> {
   try {
     const result = await run()
-    return typeof result === 'object' && result !== null ? secrets.json(result) : result
+    return typeof result === 'object' && result !== null ? redactor.json(result) : result
   } catch (error) {
-    throw withoutSecrets(error)
+    throw withoutSecrets(error, redactor)
   }
 }
 
 /** Redacts an error and its causes in place, and returns the error. */
-export function withoutSecrets(error: unknown): unknown {
+export function withoutSecrets(error: unknown, redactor: Redactor = secrets): unknown {
   const seen = new Set<unknown>()
   for (let at = error; at instanceof Error && !seen.has(at); at = at.cause) {
     seen.add(at)
-    redactError(at)
+    redactError(at, redactor)
   }
   return error
 }
 
-function redactError(error: Error & { readonly details?: unknown; readonly errors?: unknown }): void {
-  put(error, 'message', secrets.text(error.message))
-  if (error.stack !== undefined) put(error, 'stack', secrets.text(error.stack))
-  if (Array.isArray(error.details)) put(error, 'details', secrets.json(error.details))
-  if (Array.isArray(error.errors)) error.errors.forEach((one) => withoutSecrets(one))
+function redactError(
+  error: Error & { readonly details?: unknown; readonly errors?: unknown },
+  redactor: Redactor,
+): void {
+  put(error, 'message', redactor.text(error.message))
+  if (error.stack !== undefined) put(error, 'stack', redactor.text(error.stack))
+  if (Array.isArray(error.details)) put(error, 'details', redactor.json(error.details))
+  if (Array.isArray(error.errors)) error.errors.forEach((one) => withoutSecrets(one, redactor))
 }
 
 /** Sets a field of an error, even if it is read-only or has a getter. */

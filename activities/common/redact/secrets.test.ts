@@ -33,6 +33,18 @@ describe('a known secret', () => {
     expect(knowing('123456').text('123456')).toBe(gone)
   })
 
+  test.each([
+    ['guest', 'mysql -pguest; guest', 'mysql -p‹redacted PW›; ‹redacted PW›'],
+    ['a.c', 'abc a.c xa.c', 'abc ‹redacted PW› xa.c'],
+    ['42', 'pin=42, 420', 'pin=‹redacted PW›, 420'],
+    ['PW', 'PW', '‹redacted secret›'],
+    ['$&\\', 'is $&\\', 'is ‹redacted PW›'],
+    ['acted', 'redacted-and-long acted', `${gone} ‹redacted PW›`],
+  ])('that is as short as %s is redacted from the output of its receiver', (value, text, expected) => {
+    const { text: redact } = knowing('redacted-and-long').including([['PW', value]])
+    expect([redact(text), redact(redact(text))]).toEqual([expected, expected])
+  })
+
   test('is redacted completely if it contains another one, and its name never reveals it', () => {
     const secrets = createSecrets()
     secrets.add('short', 'hunter')

@@ -2,11 +2,26 @@ import type { Json } from '../../../dsl/program/program.ts'
 import { encodedForms, leastLength } from './encodings.ts'
 import { isSecretField, marker, redactArgv, redactShapes } from './shapes.ts'
 
+/** Secrets as pairs of name and value. */
+export type NamedSecrets = readonly (readonly [name: string, value: string])[]
+
+export interface Redactor {
+  /** Redacts a string. Set `cut` if the string was truncated, to also redact partial secrets at either end. */
+  text(given: string, cut?: boolean): string
+  /** Redacts all strings in a value. Field names are redacted only with `keys`, because programs may depend on them. */
+  json<Value extends Json | object>(value: Value, keys?: 'keys'): Value
+}
+
+const redactorOf = (text: Redactor['text']): Redactor => ({
+  text,
+  json: (value, keys) => redactJson(value, text, keys === 'keys'),
+})
+
 /** Creates a redactor for known secrets and for text that looks like a secret. */
 export function createSecrets() {
   const names = new Map<string, string>()
   let needles: readonly Needle[] = []
-  /** Registers a secret to be replaced with `‹redacted NAME›`. Ignores values shorter than 6 characters. */
+  /** Registers a secret to be replaced with `‹redacted NAME›`. Values under 6 characters need `including`. */
   const add = (name: string, value: string): void => {
     if (value.length < leastLength || names.has(value)) return
     names.set(value, name.includes(value) ? 'secret' : name)
@@ -16,7 +31,6 @@ export function createSecrets() {
   }
   /** Redacts only known secrets. */
   const known = (text: string): string => replaced(text, needles)
-  /** Redacts a string. Set `cut` if the string was truncated, to also redact partial secrets at either end. */
   const text = (given: string, cut = false): string => {
     const whole = redactShapes(known(given))
     return cut ? withoutCutSecrets(whole, needles) : whole
@@ -27,11 +41,14 @@ export function createSecrets() {
     addLines(name: string, content: string): void {
       for (const line of secretLines(content)) add(name, line)
     },
-    text,
+    ...redactorOf(text),
     known,
-    /** Redacts all strings in a value. Field names are redacted only with `keys`, because programs may depend on them. */
-    json: <Value extends Json | object>(value: Value, keys?: 'keys') =>
-      redactJson(value, text, keys === 'keys'),
+    /**
+     * Returns a redactor for the output of a command or request that received these secrets. It also redacts the short
+     * ones, which elsewhere would match too much other text.
+     */
+    including: (received: NamedSecrets = []): Redactor =>
+      redactorOf((given, cut) => withoutShortSecrets(text(given, cut), received)),
     argv: (argv: readonly string[]) => redactArgv(argv.map(known)),
     /** Returns the names of the known secrets that occur in a string. */
     named: (given: string): readonly string[] =>
@@ -79,6 +96,25 @@ type Part = string | { readonly mark: string }
 
 const split = (text: string, { text: needle, mark }: Needle): readonly Part[] =>
   text.split(needle).flatMap((piece, at) => (at === 0 ? [piece] : [{ mark }, piece]))
+
+/** Shorter secrets are redacted only as whole words. Longer ones also inside a word, as in `mysql -pabcd`. */
+const leastInWord = 4
+
+function withoutShortSecrets(text: string, received: NamedSecrets): string {
+  const short = received
+    .filter(([, value]) => value.length < leastLength)
+    .toSorted(([, a], [, b]) => b.length - a.length)
+  if (short.length === 0) return text
+  const patterns = short.map(([, value]) => {
+    const literal = value.replace(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
+    return value.length < leastInWord ? `(?<![A-Za-z0-9])${literal}(?![A-Za-z0-9])` : literal
+  })
+  // Markers are matched first, so that they stay as they are.
+  return text.replace(new RegExp([marker('[^›]*'), ...patterns].join('|'), 'g'), (found) => {
+    const [name] = short.find(([, value]) => value === found) ?? []
+    return name === undefined ? found : marker(name.includes(found) ? 'secret' : name)
+  })
+}
 
 /** Shorter fragments of a secret reveal little and would match too much unrelated text. */
 const leastPart = 8

@@ -12,16 +12,18 @@ import { defined } from '../../../dsl/util/json.ts'
  * recorded, not the commands.
  */
 export function commandObserver(record: Recorder, { effect }: Pick<Action, 'effect'>): CommandObserver {
-  return async ({ kind, host, argv: whole, key, reads, prints }) => {
+  return async ({ kind, host, argv: whole, key, reads, prints, received }) => {
     if (effect === 'read' && kind === 'exec') return async () => undefined
     const entry = record.entries()
     const argv = secrets.argv(whole)
     const begun = { kind, argv, ...(key !== undefined && { key }) }
     if (reads !== true) await record.intent(entry('command.begun', begun, { host }), 'effect')
     return async (outcome) => {
-      const { code, error, ms } = outcome
-      const stdout = (prints === 'data' ? digested : printed)(outcome.stdout, outcome.lost?.stdout)
-      const stderr = printed(outcome.stderr, outcome.lost?.stderr)
+      const { code, ms } = outcome
+      const redactor = secrets.including(received)
+      const error = outcome.error === undefined ? undefined : redactor.text(outcome.error)
+      const stdout = (prints === 'data' ? digested : printed)(outcome.stdout, outcome.lost?.stdout, redactor)
+      const stderr = printed(outcome.stderr, outcome.lost?.stderr, redactor)
       const signal = code === undefined ? undefined : signalOf(code)
       const ended = {
         ...begun,

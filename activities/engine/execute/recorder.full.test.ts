@@ -11,6 +11,7 @@ import { type ActionContext, defineAction } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
 import { createEnvironment } from '../../environment.ts'
 import { awaitAdmission, executeAction } from './execute.ts'
+import { hostRunChange } from '../../custom/host-run.ts'
 import { ActionError } from '../../common/failure.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 import { auditOutageCode } from '../../../dsl/util/outage.ts'
@@ -204,6 +205,18 @@ describe('the record contains', () => {
     expect(kept).toContain('key=‹redacted of this test›')
     expect(kept).not.toContain('recorder-canary')
     expect(record.named('action.failed')[0]?.data.message).toBe('It said ‹redacted of this test›\n')
+  })
+
+  test.each([0, 1])('no short secret of a command that prints it and exits with %i', async (code) => {
+    process.env['QUORATE_TEST_SHORT'] = 'zq7x'
+    const run = `echo "-p$PIN"; echo "as $PIN" >&2; exit ${code}`
+    const change = hostRunChange.prepare({ host: 'a', run, secrets: { PIN: 'env:QUORATE_TEST_SHORT' } })
+    const end = await perform(async (context) =>
+      JSON.stringify(await change.run({ ...context, step: `short-${code}` })),
+    ).catch((error: Error) => error.message)
+    expect(JSON.stringify(end)).toContain('‹redacted PIN›')
+    expect(JSON.stringify(record.events)).toContain('-p‹redacted PIN›')
+    expect(JSON.stringify([end, record.events])).not.toContain('zq7x')
   })
 })
 

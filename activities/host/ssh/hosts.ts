@@ -48,6 +48,7 @@ export interface CommandSent {
   readonly key?: string
   readonly reads?: true | undefined
   readonly prints?: 'data' | undefined
+  readonly received?: RemoteCommand['received'] | undefined
 }
 
 export interface CommandOutcome extends Pick<SshResult, 'stdout' | 'stderr' | 'lost'> {
@@ -114,13 +115,13 @@ export class SshHost implements RemoteHost {
   }
 
   exec(command: RemoteCommand): Promise<Exited> {
-    const { stdin = '', reads, prints, onStdout } = command
+    const { stdin = '', reads, prints, received, onStdout } = command
     const repeatable = reads ?? command.repeatable ?? false
     const least = this.host.timeouts?.sshCommand ?? 0
     const timeoutMs = Math.max(command.timeoutMs ?? timeoutsOf(this.host).sshCommand, least)
     const argv = command.privileged === true ? this.privilegedArgv(command.argv) : command.argv
     const { signal } = this.#scope
-    return this.#observed({ kind: 'exec', host: this.name, argv, reads, prints }, () =>
+    return this.#observed({ kind: 'exec', host: this.name, argv, reads, prints, received }, () =>
       this.runWithRetry(argv, { stdin, timeoutMs, signal, repeatable, ...(onStdout && { onStdout }) }),
     )
   }
@@ -130,15 +131,18 @@ export class SshHost implements RemoteHost {
     const { attempt, repeated = false } = this.#scope
     const { reconnectMs } = this.#shared
     const request = { key, argv, stdin: command.stdin ?? '', repeated, reconnectMs, attempt }
-    return this.#observed({ kind: 'job', host: this.name, argv, key }, async () => {
-      await this.#ownWorkDir()
-      return runJob(this, request, options).catch(async (error: unknown) => {
-        if (!(error instanceof JobStorageError && this.host.ssh.sudo)) throw error
-        // The directory may have been removed.
-        await this.#makeWorkDir()
-        return runJob(this, request, options)
-      })
-    })
+    return this.#observed(
+      { kind: 'job', host: this.name, argv, key, received: command.received },
+      async () => {
+        await this.#ownWorkDir()
+        return runJob(this, request, options).catch(async (error: unknown) => {
+          if (!(error instanceof JobStorageError && this.host.ssh.sudo)) throw error
+          // The directory may have been removed.
+          await this.#makeWorkDir()
+          return runJob(this, request, options)
+        })
+      },
+    )
   }
 
   /**

@@ -1,3 +1,5 @@
+import type { NamedSecrets } from '../../common/redact/secrets.ts'
+
 /** The interface through which actions use a host. The rest of this directory implements it over SSH. */
 export interface RemoteHost {
   readonly name: string
@@ -30,6 +32,8 @@ export interface RemoteCommand {
   /** Set if the command writes a file. A plan shows this diff instead of the command. */
   readonly edits?: { readonly path: string; readonly difference: readonly string[] }
   readonly stdin?: string
+  /** The user's secrets in `stdin`, which are redacted from the output however short they are. */
+  readonly received?: NamedSecrets
   /**
    * For `exec`: the command is strictly read-only and does not even create temporary files. Planning runs only commands
    * with this flag.
