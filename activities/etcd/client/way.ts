@@ -50,7 +50,7 @@ export function partsOf(url: string) {
 }
 
 export function createDialer(url: string, findHost: FindOwnHost = async () => undefined): MemberDialer {
-  const { address, port } = partsOf(url)
+  const { address, port, secure } = partsOf(url)
   let route: Route | undefined
   let silent = false
   const race = async (timeoutMs: number, alsoDirectly: boolean): Promise<Reached | DialFailure> => {
@@ -70,7 +70,7 @@ export function createDialer(url: string, findHost: FindOwnHost = async () => un
       const own = await ownHost()
       if (own === undefined) return { silence: 'unknown', why: '' }
       told.fromHost = 'SSH timed out.'
-      const result = await own.connect(address, port, signal)
+      const result = await own.connect({ address, port, secure }, signal)
       if ('why' in result && !signal.aborted) told.fromHost = result.why
       return result
     }

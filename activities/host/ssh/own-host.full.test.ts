@@ -176,6 +176,25 @@ test('the certificate must have the name of the member, also through SSH', async
   await expect(throughSsh().get('a', `${a.url}/version`)).rejects.toThrow(/altnames/)
 })
 
+test.each([
+  ['https', { route: 'forwarding' }],
+  ['http', { silence: 'unknown', fromHost: expect.stringContaining('set etcd.clientAddress') }],
+])(
+  'with %s, a listener on loopback is tried only if a certificate will identify it',
+  async (scheme, expected) => {
+    const a = behindGate('a')
+    const inventory = { ...lab.inventory, hosts: { ...lab.inventory.hosts, a } }
+    const pool = new ConnectionPool(inventory)
+    closers.push(() => pool.close())
+    // This is 127.0.0.2, written so that it passes for an outer address. The member does not listen on it.
+    const url = `${scheme}://[::ffff:7f00:2]:${layoutOn(etcd.inventory, 'a').clientPort}`
+    const dialer = createDialer(url, async () => ownHost(pool, inventory, a, new Map()))
+    const result = await dialer.connectFromHost(10_000)
+    if ('stream' in result) result.stream.destroy()
+    expect(result).toMatchObject(expected)
+  },
+)
+
 test('a refusal counts only if the own host confirms it', async () => {
   await expect(clientOf({}).endpoint('b').status()).rejects.toMatchObject({ silence: 'refused' })
   const b = hostNamed(lab.inventory, 'b')

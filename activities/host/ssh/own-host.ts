@@ -30,7 +30,8 @@ export function ownHost(pool: ConnectionPool, inventory: Inventory, host: Host, 
      */
     finishLogin: (sinceMs: number) => pool.finishLogin(host.name, sinceMs),
     /** Connects from the host to a port of its member. Never throws. */
-    async connect(address: string, port: number, signal: AbortSignal): Promise<Reached | Unreached> {
+    async connect(target: MemberPort, signal: AbortSignal): Promise<Reached | Unreached> {
+      const { address, port } = target
       const key = `${host.name} ${address} ${port}`
       const known = recent.get(key)
       if (known && Date.now() < known.untilMs) return known.failure
@@ -41,7 +42,7 @@ export function ownHost(pool: ConnectionPool, inventory: Inventory, host: Host, 
       try {
         const connection = await pool.connection(host.name)
         const alone = !sharesPort(inventory, host, address, port)
-        const result = await connectOn(connection, { address, port, alone }, signal)
+        const result = await connectOn(connection, { ...target, alone }, signal)
         return 'why' in result ? keep(result, refusalKeptMs) : result
       } catch (error) {
         return keep({ silence: 'unknown', why: messageOf(error) }, failedLoginKeptMs)
@@ -77,17 +78,25 @@ const layoutsByMachine = cached(({ hosts, clusters }: Inventory) => {
   return layouts
 })
 
-interface Port {
+interface MemberPort {
   readonly address: string
   readonly port: number
-  /** True if only the member could be listening on this port on the machine. */
+  /** True if the caller verifies the member's certificate. */
+  readonly secure: boolean
+}
+
+interface Port extends MemberPort {
+  /** True if no other member in the inventory uses this port on the machine. */
   readonly alone: boolean
 }
 
-/** Connects to the member's address, falling back to loopback because some members listen only there. */
+/**
+ * Connects to the member's address. Falls back to loopback, because some members listen only there, but only with TLS:
+ * any user of the host can listen on loopback, and only a certificate tells that process from the member.
+ */
 async function connectOn(
   connection: Connection,
-  { address, port, alone }: Port,
+  { address, port, secure, alone }: Port,
   outer: AbortSignal,
 ): Promise<Reached | Unreached> {
   const { name } = connection.host
@@ -104,7 +113,7 @@ async function connectOn(
         why: `${name} cannot connect to ${each} (${dialled.failed || 'no reason given'}).`,
       }
     }
-  const addresses = alone && !isLoopback(address) ? [address, '127.0.0.1', '::1'] : [address]
+  const addresses = secure && alone && !isLoopback(address) ? [address, '127.0.0.1', '::1'] : [address]
   const result = await firstReached(addresses.map(at), {
     leadMs: 500,
     timeoutMs: timeoutsOf(connection.host).patient,
@@ -116,10 +125,13 @@ async function connectOn(
   if (listens === 'yes')
     return {
       ...result,
-      why: `${result.why} A process is listening on port ${port}. Check its listen address and the firewall.`,
+      why: `${result.why} A process is listening on port ${port}. Check its listen address and the firewall.${secure ? '' : onlyLoopback}`,
     }
   return listens === 'no' || /refused|^$/i.test(failed) ? { ...result, silence: 'refused' } : result
 }
+
+const onlyLoopback =
+  ' If the member listens only on loopback, set etcd.clientAddress: 127.0.0.1. See "Set clientAddress for members that listen only on loopback" in CHANGELOG.md.'
 
 /** Source: proc_net(5). The second field is the local address and port in hex, and the state 0A is TCP_LISTEN. */
 const listensScript = String.raw`
