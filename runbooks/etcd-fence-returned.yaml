@@ -8,7 +8,7 @@ description: |
   stale data to clients. The inventory lists such hosts under `leftOut`. When one of them responds again, the run stops
   etcd on it, prevents etcd from starting and moves its data aside without deleting it. The host then becomes a spare,
   and its API server, if any, is pointed at the current members. Hosts that are still unreachable stay under `leftOut`.
-  The run also rewrites any fence that a power failure has damaged on the cluster's other hosts.
+  The run also rewrites any fence that a power failure has damaged, or that was removed from an idle spare.
   Run this on a schedule until none remain: `quorate schedule etcd-fence-returned --every 5m --input cluster=…`.
 inputs:
   cluster: { type: cluster, description: The cluster that the hosts belonged to }

@@ -110,7 +110,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
     await demote('etcd-3')
     expect(await counts('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })).toEqual([
       [25, 76, 175, 24],
-      [10, 37, 88, 8, 52],
+      [10, 37, 88, 8, 54],
     ])
   })
 
@@ -123,8 +123,8 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   })
 
   test.each([
-    ['survivor', [48, 106, 548, 42], [13, 25, 150, 17, 90]],
-    ['snapshot', [44, 91, 449, 40], [19, 33, 182, 20, 113]],
+    ['survivor', [48, 106, 548, 42], [13, 25, 150, 17, 93]],
+    ['snapshot', [44, 91, 449, 40], [19, 33, 182, 20, 119]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { readFence } from '../managers/fence-note.ts'
+import { isRemoved, readFence } from '../managers/fence-note.ts'
 import { readServiceState } from '../managers/manager.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { formerIdsOn, findOccupant, whyForeign } from '../guard/occupant.ts'
@@ -60,8 +60,10 @@ export const inventoryLeftOut = defineAction({
 async function checkFences(cluster: Cluster, context: ActionContext) {
   const isDamaged = async (host: string): Promise<boolean> => {
     const { remote, layout } = etcdHost({ cluster, host }, context)
-    if ((await readFence(remote, layout)).state !== 'damaged') return false
-    return memberOn(cluster, host) === undefined || (await readServiceState(remote, layout)) !== 'running'
+    const [fence, isSpare] = [await readFence(remote, layout), memberOn(cluster, host) === undefined]
+    if (isSpare && isRemoved(fence)) return (await readServiceState(remote, layout)) !== 'running'
+    if (fence.state !== 'damaged') return false
+    return isSpare || (await readServiceState(remote, layout)) !== 'running'
   }
   const hosts = [...Object.values(cluster.members), ...cluster.spares]
   const answers = await Promise.allSettled(hosts.map(isDamaged))

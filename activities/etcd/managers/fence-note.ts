@@ -41,6 +41,9 @@ export async function readFence(host: RemoteHost, layout: EtcdLayout): Promise<F
   return { state: known ?? (run !== '' ? 'up' : note.code === 0 ? 'damaged' : 'down'), run, at }
 }
 
+/** True if a run fenced the host and something else removed the fence, because `service.enable` removes the note too. */
+export const isRemoved = ({ state, run }: Fence): boolean => state === 'down' && run !== ''
+
 /** Arguments: note path, run ID or "", command. Succeeds even if the note cannot be written; only the fence matters. */
 const script = String.raw`${durableFunctions}
 note=$1 run=$2

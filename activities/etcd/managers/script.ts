@@ -1,6 +1,6 @@
 import { shellScript } from '../../common/shell-script.ts'
 import { logInFile, ownerOfData, sh } from './commands.ts'
-import type { ServiceManager } from './service-manager.ts'
+import type { ServiceCommand, ServiceManager } from './service-manager.ts'
 import type { ScriptService } from '../../../dsl/etcd/layout.ts'
 
 /** Runs etcd with the commands in the inventory. A start fails if etcd is not running one second later. */
@@ -10,8 +10,8 @@ export function script({ start, stop, status, enable, disable, log }: ScriptServ
     start: sh(scripts.start, 'start', String(start.length), ...start, ...status),
     stop,
     status,
-    enable,
-    disable,
+    enable: flushed(enable),
+    disable: flushed(disable),
     statusText: status.join(' '),
     ...(log !== undefined && logInFile(log)),
     owner: ownerOfData,
@@ -19,6 +19,12 @@ export function script({ start, stop, status, enable, disable, log }: ScriptServ
     startArguments: words.join(' '),
   }
 }
+
+/**
+ * The files that these commands write are unknown, so all file systems are flushed. Otherwise, a power failure could
+ * lift a fence after the member has started on another host.
+ */
+const flushed = (command: ServiceCommand): ServiceCommand => sh('"$@" && sync', 'flushed', ...command)
 
 const scripts = {
   start: shellScript('etcd/managers/script/start.sh'),

@@ -48,9 +48,9 @@ export const ofHosts = {
       `${host} is still unreachable, and ${cluster} continued without it. When the host is back, run etcd-fence-returned to fence etcd on it, or schedule that runbook in advance. If the host is gone for good, remove it from leftOut in the inventory.`,
   ),
   'fence-damaged': message(
-    'The fence on a host is empty or incomplete, so it does not prevent etcd from starting there.',
+    'The fence on a host is missing, empty or incomplete, so it does not prevent etcd from starting there.',
     ({ host }: Host) =>
-      `The fence on ${host} is empty or incomplete, as after a power failure, so etcd could start there with stale data.`,
+      `The fence on ${host} is missing, empty or incomplete, as after a power failure or a manual removal, so etcd could start there with stale data.`,
   ),
   'host-returned': message(
     'A host that was left out of the cluster is back online and may serve stale data.',

@@ -15,7 +15,7 @@ import { readDataDirectories } from '../host/data-directories.ts'
 import { measureClockOffset } from '../host/facts.ts'
 import { readWalSegment } from '../host/wal-end.ts'
 import type { Identity } from '../host/wal-head.ts'
-import { readFence } from '../managers/fence-note.ts'
+import { isRemoved, readFence } from '../managers/fence-note.ts'
 import { readLastStart, readLeaderLoss } from '../managers/last-start.ts'
 import { readServiceState, serviceManager } from '../managers/manager.ts'
 import { readOwner } from '../managers/owner.ts'
@@ -56,7 +56,7 @@ export async function observeHost(target: EtcdHost, details: boolean, setup = fa
   }
   const settings = readSettings(host, layout)
   const checks: Readonly<Record<string, () => Promise<Facts>>> = {
-    service: () => (cluster.managed ? askIfRunning(target) : readService(host, layout)),
+    service: () => (cluster.managed ? askIfRunning(target) : readService(host, layout, member === '')),
     ...(!cluster.managed && {
       log: async () => ({ lastStart: await readLastStart(host, layout.service) }),
       version: async () => ({ version: await readNextVersion(target) }),
@@ -99,11 +99,10 @@ export async function observeHost(target: EtcdHost, details: boolean, setup = fa
   return { ...seen, ...facts, reachable: true, dataError, unknown, failed: errors }
 }
 
-async function readService(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
-  const [service, { state, run, at }] = await Promise.all([
-    readServiceState(host, layout),
-    readFence(host, layout),
-  ])
+async function readService(host: RemoteHost, layout: EtcdLayout, isSpare: boolean): Promise<Facts> {
+  const [service, fence] = await Promise.all([readServiceState(host, layout), readFence(host, layout)])
+  const { run, at } = fence
+  const state = isSpare && service !== 'running' && isRemoved(fence) ? 'damaged' : fence.state
   // A running etcd shows that a note is outdated.
   if (state === 'down' || (!serviceManager(layout.service).fenced && service !== 'stopped'))
     return { service }

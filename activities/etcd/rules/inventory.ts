@@ -86,7 +86,7 @@ function judgeState(seen: Observation, host: ObservedHost): readonly InventoryFi
       member === '' &&
         host.fenceDamaged && [
           'a fence that prevents etcd from starting',
-          'the fence is empty or incomplete',
+          'the fence is missing, empty or incomplete',
           `Rewrite it: quorate run etcd-fence-returned -c ${seen.cluster}`,
         ],
     ]),

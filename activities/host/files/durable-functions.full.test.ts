@@ -173,7 +173,7 @@ describe('a saved binary', () => {
   })
 })
 
-test('only the shared functions flush, and never a whole file system', () => {
+test('only the shared functions flush, and a whole file system only for unknown files', () => {
   const activities = resolve(__dirname, '../..')
   const callers = readdirSync(activities, { recursive: true, encoding: 'utf8' })
     .filter((path) => /(?<!\.test)\.(sh|ts)$/.test(path))
@@ -185,6 +185,8 @@ test('only the shared functions flush, and never a whole file system', () => {
   expect(callers.toSorted()).toEqual([
     // The reboot flushes everything anyway, but a custom reboot command may not.
     'custom/host-reboot.ts: sync',
+    // The files that the inventory's fence commands write are unknown.
+    'etcd/managers/script.ts: sync',
     'host/files/durable-functions.sh: sync --',
     'host/files/even-functions.sh: sync -d',
     'host/files/flush-function.sh: sync --',

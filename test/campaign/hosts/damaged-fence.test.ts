@@ -27,6 +27,7 @@ describeOnHosts('a fence that an earlier release did not flush', () => {
   test.each([
     ['empty', `: >${fence}; : >/var/lib/quorate/fenced_var_lib_etcd`],
     ['cut before its assertion', `sed -i '$d' ${fence}`],
+    ['removed', `rm ${fence}`],
     ['filled with zeros', `head -c 230 /dev/zero >${fence}`],
   ])('is reported if it is %s, and the remedy rewrites it', async (_, script) => {
     await damage('h1', script)
