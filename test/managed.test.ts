@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { catalogue } from '../activities/catalogue.ts'
 import { readExportMarker, timelineOfExport } from '../activities/etcd/backup/exported.ts'
-import { tokenFits } from '../activities/etcd/backup/server-token.ts'
+import { tokenFits, tokenHosts } from '../activities/etcd/backup/server-token.ts'
 import { withInventoryNames } from '../activities/etcd/client/member-names.ts'
 import { selectionOf } from '../activities/etcd/keys/selection.ts'
 import { managedRemedies } from '../activities/etcd/rules/managed.ts'
@@ -79,6 +79,19 @@ test.each([
   [{ saveToken: true }, { backup: { recipients: ['age1x'] } }],
 ])('managed %j with %j is invalid', (managed, more) => {
   expect(read(managed, more).problems).toMatchObject([{ code: 'WRONG_VALUE' }])
+})
+
+const [overSsh, encrypted] = [{ members: { m: 'node' } }, { backup: { recipients: ['age1x'] } }]
+
+test.each([
+  [{}, { ...overSsh, ...encrypted }, ['node']],
+  [{ by: 'rke2' }, { ...overSsh, ...encrypted }, ['node']],
+  [{ saveToken: false }, { ...overSsh, ...encrypted }, []],
+  [{ by: 'other' }, { ...overSsh, ...encrypted }, []],
+  [{}, overSsh, []],
+  [{}, encrypted, []],
+])('managed %j with %j saves the server token from %j', (managed, more, hosts) => {
+  expect(tokenHosts(read(managed, more).value.clusters.prod)).toEqual(hosts)
 })
 
 test.each([

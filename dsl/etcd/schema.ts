@@ -30,10 +30,10 @@ const service = z.strictObject({
   start: argv.optional(),
   stop: argv.optional(),
   status: argv.describe('Must exit with code 0 if etcd is running and 3 if it is not.').optional(),
-  enable: argv.describe('Undoes "disable". Must flush what it changes.').optional(),
+  enable: argv.describe('Undoes "disable".').optional(),
   disable: argv
     .describe(
-      'Must prevent both "start" and a reboot from starting etcd, and flush what it changes, for example with sync FILE DIRECTORY.',
+      'Must prevent both "start" and a reboot from starting etcd. Quorate runs sync after this command and after "enable".',
     )
     .optional(),
   log: absolute
@@ -181,7 +181,7 @@ const managed = z
     saveToken: z
       .boolean()
       .describe(
-        'For k3s and RKE2 over SSH: whether backups include the server token. Requires backup.recipients.',
+        'For k3s and RKE2 over SSH: whether backups include the server token. Requires backup.recipients, and is then the default. If true, a drill fails without the token.',
       )
       .exactOptional(),
   })

@@ -1,6 +1,7 @@
 import { join } from 'node:path/posix'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { managingPrograms } from '../../../dsl/etcd/managers.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import type { Keyspace } from '../client/keyspace.ts'
@@ -28,12 +29,18 @@ export async function tokenFits(token: Buffer, keyspace: Pick<Keyspace, 'get'>):
   return (await keyspace.get(Buffer.from(`/bootstrap/${sha256Of(password).slice(0, 12)}`), 0)) !== undefined
 }
 
-/** Returns the encrypted token, if the inventory asks for it. After a rotation, some servers still have the old one. */
+/** Returns the hosts to read the token from. There are none unless it exists and can be stored encrypted. */
+export function tokenHosts({ managed, backup }: Pick<Cluster, 'managed' | 'backup'>): readonly string[] {
+  if (!managed || managed.saveToken === false || !backup?.recipients.length) return []
+  return managingPrograms[managed.by].serverDirectory ? managed.logins : []
+}
+
+/** Returns the encrypted token, if the cluster has one to save. After a rotation, some servers still have the old one. */
 export async function sealToken({ cluster, context }: ClusterScope, first: string, live: Keyspace) {
-  const [{ managed }, encrypt] = [cluster, encryption(cluster)]
-  if (!managed?.saveToken || !encrypt) return { problems: [] }
+  const [hosts, encrypt] = [tokenHosts(cluster), encryption(cluster)]
+  if (hosts.length === 0 || !encrypt) return { problems: [] }
   const reasons: string[] = []
-  for (const host of managed.logins.toSorted((a, b) => Number(b === first) - Number(a === first))) {
+  for (const host of hosts.toSorted((a, b) => Number(b === first) - Number(a === first))) {
     const { remote, layout } = etcdHost({ cluster, host }, context)
     const path = join(layout.dataDir, '../../token')
     const read = await attempt(async () => {
@@ -48,7 +55,7 @@ export async function sealToken({ cluster, context }: ClusterScope, first: strin
 
 export const tokenDecryptable: Precondition<{ readonly cluster: string }> = {
   name: 'snapshot-decryptable',
-  requires: 'If backups include the server token, the inventory specifies an age identity file.',
+  requires: 'If `managed.saveToken` is true, the inventory specifies an age identity file.',
   inputs: ['cluster'],
   check: async ({ cluster: name }, { inventory }) => {
     const cluster = clusterNamed(inventory, name)

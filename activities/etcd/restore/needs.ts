@@ -21,7 +21,7 @@ export function needsBesides(
     !!managed &&
       !!managingPrograms[managed.by].serverDirectory &&
       !manifest?.token &&
-      'The server token, which managed.saveToken adds to backups.',
+      'The server token, which backups include only with SSH and backup.recipients.',
     !isWritten && !managed && `${path} on at least one host, because this backup cannot recreate it.`,
     files.size > 0 &&
       `Certificates and keys for each host, which no backup contains: ${[...files].join(', ')}.`,

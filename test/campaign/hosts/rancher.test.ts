@@ -77,7 +77,6 @@ END
       directory: join(directory, cluster),
       ...(await ageSettings(directory)),
     })
-    editInventory(file, ['clusters', cluster, 'managed', 'saveToken'], true)
     renameSync(file, lab.inventory)
 
     const { findings, unknown, hosts } = await run('etcd-inspect')
@@ -101,6 +100,7 @@ END
 
     await shell(lab, host, `echo other >${root}/server/token`)
     expect((await run('etcd-backup')).missed).toHaveLength(1)
+    editInventory(lab.inventory, ['clusters', cluster, 'managed', 'saveToken'], true)
     expect(
       await failureMessage(await world.start('etcd-backup-drill', { cluster, host: 'worker' })),
     ).toContain('server token')
