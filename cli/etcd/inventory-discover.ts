@@ -47,7 +47,9 @@ rejects the inventory's certificate or login. Other differences do not affect th
       value: 'HOST',
       help: "for a managed cluster: the host that runs etcd's binaries (default: the worker's machine)",
     },
-    yes: { help: 'write without asking, and copy a client certificate; never accepts an unknown host key' },
+    yes: {
+      help: "write without asking, and copy a client certificate, or a member's own if there is none; never accepts an unknown host key",
+    },
   },
   positionals: { min: 1, max: Infinity },
   async run(invocation) {
