@@ -46,8 +46,33 @@ tests:
         - service.start: { host: host-1 }
       outputs: { members: [etcd-1], plainClients: false }
 
+  - name: without the input, the run does not end while clients can connect without TLS
+    expect:
+      end: waiting
+      message: can still connect without TLS
+      includes: [etcd.tls.check: { plainClients: false }, inventory.scheme, haproxy.backends]
+      never: [etcd.config.set: { settings: { listen-client-urls: https } }]
+
+  - name: the answer true closes the ports to such clients
+    decide: [{ answer: requireTls, value: true }]
+    expect:
+      includes: [etcd.config.set: { settings: { listen-client-urls: https } }]
+      outputs: { plainClients: false }
+
+  - name: the answer false leaves them open
+    decide: [{ answer: requireTls, value: false }]
+    expect:
+      never: [etcd.config.set: { settings: { listen-client-urls: https } }]
+      outputs: { plainClients: true }
+
+  - name: so does the input, without a question
+    inputs: { plainClients: true }
+    expect:
+      never: [etcd.config.set: { settings: { listen-client-urls: https } }]
+      outputs: { plainClients: true }
+
   - name: a follower with its certificates on the host needs neither a handover nor files
-    inputs: { certificates: '', backup: false }
+    inputs: { certificates: '', backup: false, plainClients: false }
     given: { etcd.inspect: { leader: etcd-2 } }
     expect: { never: [etcd.leader.move, etcd.certificates.stage, etcd.certificates.put, etcd.backup] }
 
@@ -55,7 +80,7 @@ tests:
     given:
       etcd.inspect: [{ problems: [A peer URL differs from the inventory.] }, {}]
       etcd.tls.check: { trust: false, peers: false, clients: false }
-    expect: { includes: [inventory.scheme], never: [etcd.settings.try, service.stop] }
+    expect: { includes: [inventory.scheme], never: [etcd.settings.try, service.stop], outputs: { plainClients: false } }
 
   - name: an unhealthy cluster is refused
     given: { etcd.inspect: { members: [{}, {}, { reachable: false }] } }
@@ -90,6 +115,7 @@ tests:
     expect: { end: waiting, includes: [service.start], never: [etcd.member.update] }
 
   - name: a failure in the last round is rolled back through all rounds
+    inputs: { plainClients: false }
     given: { service.start: [{}, {}, { fails: The port is in use. }, {}] }
     decide: [rollback]
     expect:

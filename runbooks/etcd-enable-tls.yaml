@@ -7,8 +7,9 @@ description: |
   The run restarts the members in up to three rounds and maintains quorum throughout. In the first round, each member
   gets its certificates. It then accepts both plaintext and TLS client connections on the same port, and can connect to
   peers that use TLS. In the second round, each member switches its own peer connections to TLS. In the third round, the
-  members stop accepting plaintext client connections. The third round runs only with `plainClients: false`. Run this
-  runbook again with that input once all clients use TLS.
+  members stop accepting plaintext client connections. Clients can only switch to TLS after the first round, so the run
+  asks before the third, unless `plainClients` is set. If you keep plaintext connections, run this runbook again once
+  all clients use TLS.
 inputs:
   cluster: { type: cluster, description: The cluster to change. Its `tls` section must already be in the inventory }
   certificates:
@@ -21,7 +22,10 @@ inputs:
     type: string
     default: /etc/etcd/pki
     description: Certificate directory on the hosts, unless the etcd configuration already specifies the files
-  plainClients: { type: boolean, default: true, description: Keep accepting client connections without TLS }
+  plainClients:
+    type: boolean
+    required: false
+    description: Whether to keep accepting client connections without TLS or a certificate. If omitted, the run asks
   backup: { type: boolean, default: true, description: Take a verified backup first }
   soak: { type: duration, default: 5s, description: How long each member must stay healthy before moving on }
   maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
@@ -45,7 +49,7 @@ checks:
     with:
       certificates: ${{ inputs.certificates }}
       files: ${{ inputs.files }}
-      plainClients: ${{ inputs.plainClients }}
+      plainClients: ${{ inputs.plainClients == true }}
     else: ${{ inputs.cluster }} cannot switch to TLS
 
 steps:
@@ -112,9 +116,25 @@ steps:
   - call: etcd.same-data
   - call: etcd-after-change # Give known clients the new URLs before the members reject plaintext connections.
 
-  - phase: Require TLS for clients, if requested
+  - phase: Require TLS for clients
+  - set: { plainClients: '${{ inputs.plainClients == true }}' }
+  - if: steps.plan.clients && inputs.plainClients == null
+    steps:
+      - id: requireTls
+        name: decide whether ${{ inputs.cluster }} requires TLS for clients
+        ask:
+          type: boolean
+          brief: ${{ inputs.cluster }} still accepts clients without TLS or a certificate. Refuse them from now on?
+          message: |
+            **${{ inputs.cluster }}** uses TLS, but anyone who can reach its client ports can still connect without TLS or a certificate. Refuse such clients from now on?
+
+            - `true` restarts each member once more. Clients that still use `http://` lose access, so switch them first.
+            - `false` leaves the ports open until you run etcd-enable-tls again.
+
+            To answer in advance, set `plainClients`. See "Set plainClients for etcd-enable-tls" in CHANGELOG.md.
+      - set: { plainClients: '${{ !steps.requireTls.answer }}' }
   - id: clientsMembers
-    if: steps.plan.clients
+    if: steps.plan.clients && !vars.plainClients
     forEach: steps.plan.order
     as: member
     steps:
@@ -134,5 +154,5 @@ steps:
 
 outputs:
   members: ${{ steps.plan.order.map(m, m.name) }}
-  plainClients: ${{ inputs.plainClients }}
+  plainClients: ${{ vars.plainClients }}
   warnings: ${{ steps.plan.warnings }}

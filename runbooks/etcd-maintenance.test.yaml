@@ -38,9 +38,36 @@ tests:
       changes: [etcd.defragment: { member: etcd-3 }, etcd.defragment, etcd.leader.move, etcd.defragment]
       outputs: { left: [], compactedTo: 0, backup: '', backupHost: '' }
 
-  - name: a pause that may outlast a lease is announced before the first member
-    given: { etcd.maintenance.estimate: { forecast: [{ kind: warning, text: Too long. }] } }
+  - name: a pause that may outlast a lease needs an approval
+    given: { etcd.maintenance.estimate: &long { forecast: [{ kind: warning, text: Too long. }] } }
+    expect: { end: waiting, message: 'WARNING: Too long.', never: [etcd.defragment] }
+
+  - name: the members are defragmented after that approval
+    given: { etcd.maintenance.estimate: *long }
+    decide: [approve: leases]
+    expect: { includes: [latest, etcd.defragment, etcd.defragment] }
+
+  - name: a rejection ends the run
+    given: { etcd.maintenance.estimate: *long }
+    decide: [reject: leases]
+    expect: { end: failed, never: [etcd.defragment] }
+
+  - name: an unanswered question ends the run, which releases the lock
+    given: { etcd.maintenance.estimate: *long }
+    decide: [expire]
+    expect: { end: failed, message: a pause may outlast a lease, never: [etcd.defragment] }
+
+  - name: a pause that is accepted in advance is only announced
+    inputs: { acknowledgeLeases: true }
+    given: { etcd.maintenance.estimate: *long }
     expect: { notices: [Too long.], includes: [latest, etcd.defragment, etcd.defragment] }
+
+  - name: so is the pause of a full database
+    given:
+      etcd.maintenance.estimate: *long
+      etcd.inspect: { alarms: [NOSPACE on etcd-1] }
+      after: { alarms: [] }
+    expect: { notices: [Too long.], includes: [etcd.defragment, etcd.alarm.disarm] }
 
   - name: no warning is sent if compaction has shortened the pause enough
     given: { pause: { forecast: [{ kind: warning, text: Too long. }] } }

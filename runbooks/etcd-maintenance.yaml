@@ -10,7 +10,8 @@ description: |
   The run clears that alarm once every database is well below its quota, then tests a write through every member. A
   CORRUPT alarm normally stops the run. If the alarm refers to a removed member and all remaining members have the same
   data, the run clears the alarm instead. After compaction, old revisions exist only in the backup. The plan
-  estimates each member's pause. If a pause may outlast a lease, the plan warns, and the run notifies and continues.
+  estimates each member's pause. If a pause may outlast a lease, the run asks before it defragments, unless the
+  database is full.
 inputs:
   cluster: { type: cluster, description: The cluster to maintain }
   compact: { type: boolean, default: true, description: Compact first. Not needed if compaction is automatic }
@@ -27,6 +28,10 @@ inputs:
     type: boolean
     default: false
     description: For members without SSH, confirms in advance that each disk has space for a second copy of the database
+  acknowledgeLeases:
+    type: boolean
+    default: false
+    description: Accepts in advance that a pause may outlast a lease, so that clients can lose their locks
   soak: { type: duration, default: 5s, description: How long all members must stay healthy before moving on }
   maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 
@@ -123,6 +128,22 @@ steps:
     steps:
       - id: latest
         uses: etcd.maintenance.estimate
+      - id: leases # A full database already rejects writes, and a cluster without margin has had this question.
+        name: accept that a pause may outlast a lease
+        if: >-
+          steps.latest.forecast.exists(c, c.kind == "warning") && !inputs.acknowledgeLeases &&
+          steps.before.alarms.size() == 0 && steps.before.margin >= 1
+        approve:
+          covers: { harm: disruption }
+          expires: 10m # An unattended run must not keep the cluster locked, because backups wait for the lock.
+          consequences:
+            - { kind: change, text: 'defragment the members of ${{ inputs.cluster }}, one at a time.' }
+            - ${{ steps.latest.forecast }}
+            - kind: note
+              text: >-
+                To accept this in advance, set acknowledgeLeases=true. See "Accept long pauses for unattended
+                defragmentation" in CHANGELOG.md.
+        onFailure: fail
       - id: warned
         name: warn that a pause may outlast a lease
         if: steps.latest.forecast.exists(c, c.kind == "warning")

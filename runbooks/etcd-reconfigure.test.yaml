@@ -45,6 +45,64 @@ tests:
     decide: [approve]
     expect: { end: waiting, message: demo rejects all writes }
 
+  - name: it asks before it turns off client authentication
+    given:
+      etcd.reconfigure.check:
+        consequences: [{ kind: warning, code: client-authentication-off, text: it will be off., brief: '' }]
+    expect: { end: waiting, message: 'WARNING: it will be off.', changes: [] }
+
+  - name: it asks before it turns off peer authentication
+    given:
+      etcd.reconfigure.check:
+        consequences: [{ kind: warning, code: peer-authentication-off, text: it will be off., brief: '' }]
+    expect: { end: waiting, message: 'WARNING: it will be off.', changes: [] }
+
+  - name: it asks before it turns off fsync
+    given:
+      etcd.reconfigure.check:
+        consequences: [{ kind: warning, code: fsync-off, text: it will be off., brief: '' }]
+    expect: { end: waiting, message: 'WARNING: it will be off.', changes: [] }
+
+  - name: unless that is approved in advance
+    inputs: { approved: true }
+    given:
+      etcd.reconfigure.check:
+        consequences: [{ kind: warning, code: fsync-off, text: it will be off., brief: '' }]
+    expect: { includes: [etcd.config.set] }
+
+  - name: a quota that stops writes cannot be approved in advance
+    inputs: { approved: true }
+    given: { etcd.reconfigure.check: { stopsWrites: true } }
+    expect: { end: waiting, changes: [] }
+
+  - name: it asks before it turns on compaction without a backup
+    inputs: { backup: false }
+    given:
+      etcd.reconfigure.check: &compacts
+        consequences: [{ kind: warning, code: compaction-on, text: old revisions will be deleted., brief: '' }]
+    expect: { end: waiting, message: old revisions will be deleted, changes: [] }
+
+  - name: but not if the backup keeps the old revisions
+    given: { etcd.reconfigure.check: *compacts }
+    expect: { includes: [etcd.backup, etcd.config.set] }
+
+  - name: kubeadm learns the settings once all members have them
+    given:
+      etcd.reconfigure.check: &pods
+        byKubeadm: true
+        settings: { log-level: warn }
+        order: [{ name: etcd-2, host: host-2, id: '2222222222222222' }]
+      kubeadm.settings.read: { host: host-1, settings: { log-level: '' } }
+    expect: { includes: [service.start, kubeadm.settings.set: { host: host-1, settings: { log-level: warn } }] }
+
+  - name: unless it does not write their manifests
+    given: { etcd.reconfigure.check: *pods, kubeadm.settings.read: { host: '' } }
+    expect: { includes: [kubeadm.settings.read], never: [kubeadm.settings.set] }
+
+  - name: the run is not done while kubeadm would revert the settings
+    given: { etcd.reconfigure.check: *pods, kubeadm.settings.read: { fails: No API server responds. } }
+    expect: { end: waiting, message: No API server responds. }
+
   - name: a cluster with a problem is refused
     given: { etcd.inspect: { members: [{}, {}, { reachable: false }] } }
     expect: { end: failed, message: etcd-3 does not answer, changes: [] }

@@ -7,10 +7,12 @@ description: |
   The run can change the quota, compaction, timeouts, logging, feature gates, and client and peer certificates. Before
   any member is stopped, a throwaway etcd tests the new configuration on every host. The run also checks new
   certificates against the current ones, so that all members trust each other at all times. The previous configuration
-  and certificates are kept next to the new ones, and a rollback restores them. A single-member cluster is unavailable
-  during the restart, so the run asks for approval first. So it does if the database already exceeds a new quota. It
-  warns about a quota near the database's size, a lower request limit, an election timeout of less than 10 heartbeats,
-  turning compaction on or off, and turning off certificate authentication or fsync.
+  and certificates are kept next to the new ones, and a rollback restores them. With kubeadm, the settings also go
+  into its ConfigMap, so that `kubeadm upgrade` keeps them. A single-member cluster is unavailable
+  during the restart, so the run asks for approval first. It also asks before a change that a rollback may come too
+  late for: a quota that the database already exceeds, turning off certificate authentication or fsync, and turning on
+  compaction without a backup. It warns about a quota near the database's size, a lower request limit, an election
+  timeout of less than 10 heartbeats, and turning compaction on or off.
 inputs:
   cluster: { type: cluster, description: The cluster to change }
   settings:
@@ -28,6 +30,10 @@ inputs:
       Directory on the worker machine with one subdirectory per host. Each file must have the same name as the file it
       replaces
   backup: { type: boolean, default: true, description: Take a verified backup first }
+  approved:
+    type: boolean
+    default: false
+    description: Approve in advance. Never applies to a quota that the database already exceeds
   soak: { type: duration, default: 5s, description: How long each member must stay healthy before moving on }
   maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 with:
@@ -53,11 +59,16 @@ checks:
 
 steps:
   - phase: Test the configuration on every host
+  - set: # Old revisions survive in the backup. Nothing brings back exposed keys or unflushed writes.
+      weakens: >-
+        ${{ steps.plan.consequences.exists(c, c.code == "compaction-on" && !inputs.backup ||
+        c.code in ["client-authentication-off", "peer-authentication-off", "fsync-off"]) }}
   - id: consent
     name: reconfigure ${{ inputs.cluster }}
     approve:
       covers: { harm: '${{ steps.before.voters == 1 ? "outage" : "disruption" }}' }
-      whenRequired: '${{ steps.before.voters == 1 || steps.plan.stopsWrites ? "" : "disruption" }}'
+      whenRequired: '${{ steps.before.voters == 1 || steps.plan.stopsWrites || vars.weakens ? "" : "disruption" }}'
+      inAdvance: inputs.approved && !steps.plan.stopsWrites
       consequences:
         - { if: steps.before.voters == 1, kind: problem, text: '${{ inputs.cluster }} has only one member.' }
         - ${{ steps.plan.consequences }}
@@ -70,6 +81,9 @@ steps:
           text: >-
             ${{ steps.plan.stopsWrites ? "You must then raise the quota by hand."
             : "If a step fails, you can roll back to the old settings." }}
+        - if: vars.weakens && !steps.plan.stopsWrites
+          kind: note
+          text: To approve in advance, set approved=true. See "Approve settings that weaken etcd" in CHANGELOG.md.
   - set: { warnings: '${{ steps.plan.warnings }}' }
   - name: compare the quota with the database again # It may have grown while the question was open.
     if: '"quota-backend-bytes" in steps.plan.settings'
@@ -127,6 +141,20 @@ steps:
           etcd-inspect for the steps to raise the quota on ${{ member.host }}
       - call: etcd.healthy-again
   - call: etcd.same-data
+  - if: steps.plan.byKubeadm && inputs.settings.size() > 0
+    name: keep the settings when kubeadm upgrades the cluster
+    skippable: true
+    steps:
+      - id: kubeadm
+        uses: kubeadm.settings.read
+        retry: { attempts: 5, interval: 2s } # An API server needs a moment after its member has restarted.
+      - if: steps.kubeadm.host != ""
+        uses: kubeadm.settings.set
+        with: { host: '${{ steps.kubeadm.host }}' }
+        retry: { attempts: 3, interval: 2s }
+        undo:
+          - uses: kubeadm.settings.set
+            with: { host: '${{ steps.kubeadm.host }}', settings: '${{ steps.kubeadm.settings }}' }
 
 outputs:
   settings: ${{ steps.plan.settings }}

@@ -1,5 +1,6 @@
 import type { Plugin } from '../engine/action/plugin.ts'
 import { kubernetesInspect } from './inspect.ts'
+import { kubeadmSettingsRead, kubeadmSettingsSet } from './kubeadm-settings.ts'
 import { kubernetesLost } from './lost.ts'
 import { kubernetesPods, kubernetesUnknownPods } from './pods.ts'
 import { kubernetesStop, kubernetesStart, kubeletRestart } from './switch.ts'
@@ -13,5 +14,7 @@ export const kubernetesPlugin: Plugin = {
     kubernetesPods,
     kubernetesUnknownPods,
     kubernetesLost,
+    kubeadmSettingsRead,
+    kubeadmSettingsSet,
   ],
 }

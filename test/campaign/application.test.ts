@@ -97,7 +97,7 @@ test('reads from a lagging member are linearizable only if they need the quorum'
 test('a rolling restart and maintenance keep every guarantee', async () => {
   const { lost } = await whileInUse(world, async () => {
     await run('etcd-rolling-restart', { soak: '500ms' })
-    await run('etcd-maintenance', { members: 'all', soak: '500ms' })
+    await run('etcd-maintenance', { members: 'all', soak: '500ms', acknowledgeLeases: true })
   })
   expect(lost).toEqual([])
 })

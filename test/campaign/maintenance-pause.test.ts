@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { planRun } from '../../client/plan-run.ts'
 import { fill } from '../../lab/writer.ts'
 import { repeatOnEndpoints } from '../application/connection.ts'
+import { approve } from '../hosts/decisions.ts'
 import { openEtcd3 } from '../support/etcd3-requests.ts'
 import { actionsOn, type LabActions } from '../support/lab-actions.ts'
 import { inventoryText, putBallast, startRun, startWorld, type World } from '../support/world.ts'
@@ -41,7 +42,7 @@ test.each([
   expect(tookMs).toBeLessThan(3 * pauseMs)
 })
 
-test('the plan and the run warn about a short lease among many long ones', async () => {
+test('the plan warns and the run asks about a short lease among many long ones', async () => {
   await putBallast(world, 260 * MiB)
   const client = openEtcd3(`http://${world.endpoints[0]}`, 60_000)
   await Promise.all(Array.from({ length: 1200 }, () => client.leaseClient.leaseGrant({ TTL: 3600 })))
@@ -60,6 +61,7 @@ test('the plan and the run warn about a short lease among many long ones', async
   try {
     expect((await plan()).warnings).toEqual([expect.stringContaining('TTL 5s')])
     const run = await startRun(world.connection, 'etcd-maintenance', inputs)
+    expect(await approve(run)).toContain('TTL 5s')
     await run.result()
     const { steps } = (await run.status()).view
     expect(steps.find(({ step }) => step.endsWith('warned'))).toMatchObject({ status: 'done' })

@@ -13,6 +13,7 @@ import { readTls } from './new-files.ts'
 import type { Changes } from '../settings/changes.ts'
 import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
+import { serviceManager } from '../managers/manager.ts'
 import { whyRefused } from './try.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
 
@@ -42,12 +43,15 @@ export const reconfigureCheck = defineAction({
     warnings: z.array(z.string()).describe('Warnings to review before approving'),
     consequences: consequenceList,
     stopsWrites: z.boolean().describe('True if the database already exceeds the new quota'),
+    byKubeadm: z
+      .boolean()
+      .describe('True if the members are static pods, whose manifests kubeadm may regenerate'),
     order: z
       .array(ordered)
       .describe('All members in the order in which to change them, with the leader last'),
   }),
   example: { cluster: 'demo', settings: ['auto-compaction-mode=periodic', 'auto-compaction-retention=8h'] },
-  complete: (given) => ({ consequences: [], stopsWrites: false, ...given }),
+  complete: (given) => ({ consequences: [], stopsWrites: false, byKubeadm: false, ...given }),
   timeoutMs: 120_000,
   run: async ({ cluster: name, settings: texts, certificates }, context) => {
     const { settings, problems } = readChanges(texts)
@@ -88,6 +92,7 @@ export const reconfigureCheck = defineAction({
       warnings: consequences.flatMap(({ kind, text }) => (kind === 'warning' ? text : [])),
       consequences,
       stopsWrites: consequences.some(({ code }) => code === quotaBelowSize),
+      byKubeadm: hosts.some(({ layout }) => serviceManager(layout.service).isSetUpByKubeadm),
       order: leaderLast(seen),
     }
   },

@@ -6,7 +6,7 @@ import { writeObstacles } from '../config/write-obstacles.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { readMounts } from '../config/mounts.ts'
 import { checkNewCertificates } from './new-certificates.ts'
-import { type PlainMember, tlsPlan, tlsSteps } from './tls-plan.ts'
+import { type PlainMember, tlsPlan, tlsSteps, whyNoRounds } from './tls-plan.ts'
 import { memberHosts } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
@@ -72,6 +72,7 @@ export const tlsCheck = defineAction({
       problems: problemsOf(
         cluster.tls?.cert === undefined &&
           `Quorate has no certificate for ${name}. Add \`tls\` with ca, cert and key to the cluster in the inventory first.`,
+        members.flatMap((each) => whyNoRounds(each) ?? []),
         obstacles,
         tls.problems,
       ),

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { type PlainMember, tlsPlan } from './tls-plan.ts'
+import { type PlainMember, tlsPlan, whyNoRounds } from './tls-plan.ts'
 import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 const layout = (address: string): EtcdLayout => ({
@@ -81,6 +81,17 @@ test('finally the client port only accepts TLS', () => {
   expect(byName['a']?.clientsBack['listen-client-urls']?.split(',').toSorted()).toEqual(
     byName['a']?.trust['listen-client-urls']?.split(',').toSorted(),
   )
+})
+
+test.each([
+  ['http', '', false],
+  ['http', 'http://a:2382', true],
+  ['http', 'https://a:2382', true],
+  ['https', 'http://a:2382', true],
+  ['https', 'https://a:2382', false],
+])('an %s client port with the HTTP listeners "%s" is refused: %s', (scheme, separate, isRefused) => {
+  const own = member('a', { 'listen-client-urls': `${scheme}://a:2379`, 'listen-client-http-urls': separate })
+  expect(whyNoRounds(own) !== undefined).toBe(isRefused)
 })
 
 test('finished rounds are not repeated', () => {

@@ -61,6 +61,17 @@ export function tlsPlan(members: readonly PlainMember[], files: string, plainCli
   }
 }
 
+/**
+ * Separate HTTP listeners serve every key through the gRPC gateway, and no round closes them. With them, a client port
+ * also cannot accept both schemes. Observed on etcd 3.6.16.
+ */
+export function whyNoRounds({ name, settings }: PlainMember): string | undefined {
+  const separate = urlsIn(settings.get('listen-client-http-urls'))
+  return separate.length > 0 && [...separate, ...urlsIn(settings.get('listen-client-urls'))].some(isPlain)
+    ? `${name} sets listen-client-http-urls, so its clients cannot switch to TLS without an outage. Remove that setting with etcd-reconfigure first, and add it again with https afterwards.`
+    : undefined
+}
+
 function stepsOf({ settings, layout, mounts }: PlainMember, files: string, initialCluster: string): TlsSteps {
   const clientUrls = urlsIn(settings.get('listen-client-urls'))
   const secured = [...new Set(clientUrls.map(secure))]

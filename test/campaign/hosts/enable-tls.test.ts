@@ -19,6 +19,7 @@ const enable = (inputs: object = {}) =>
     cluster: 'demo',
     certificates: certificates.directory,
     soak: '500ms',
+    plainClients: true,
     ...inputs,
   })
 
@@ -59,9 +60,12 @@ describeOnHosts('etcd-enable-tls', () => {
 
 function testWithoutPlainClients(): void {
   test('refuses clients without TLS after a second run', async () => {
-    const { lost } = await whileWriting(secure, async () =>
-      (await enable({ certificates: '', plainClients: false })).result(),
-    )
+    const { lost } = await whileWriting(secure, async () => {
+      const run = await world.start('etcd-enable-tls', { cluster: 'demo', soak: '500ms' })
+      expect((await waitingOf(run)).failure.step).toContain('requireTls')
+      await run.handle.executeUpdate('answer', { args: [{ by: 'ada', value: 'true' }] })
+      return run.result()
+    })
     expect(lost).toEqual([])
     await untilSound(secure, 3)
     const { address } = world.lab.host('h1')

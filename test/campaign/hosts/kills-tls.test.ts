@@ -15,9 +15,13 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
   test('etcd-enable-tls', async () => {
     const { directory, client } = await issueCertificates(world)
     configureCertificate(world)
-    expect(await harmOfKills(world, 'etcd-enable-tls', { certificates: directory, soak: '500ms' })).toEqual(
-      noHarm,
-    )
+    expect(
+      await harmOfKills(world, 'etcd-enable-tls', {
+        certificates: directory,
+        soak: '500ms',
+        plainClients: true,
+      }),
+    ).toEqual(noHarm)
     await untilSound({ ...world, tls: client }, 3)
   })
 })

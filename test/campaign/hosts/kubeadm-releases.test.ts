@@ -105,6 +105,7 @@ describeOnKubeadm('a control plane of a later kubeadm', () => {
     expect(await nodes({ looked: [addressOf('h2')] })).toMatchObject({ nodes: ['h1'] })
     await sh('h1', 'mv /etc/kubernetes/admin.conf /root/')
     expect(await nodes()).toMatchObject({ why: expect.stringMatching(/Could not check.*admin\.conf.*403/) })
+    await sh('h1', 'mv /root/admin.conf /etc/kubernetes/')
   })
 
   test('etcd-reconfigure does not take the listener of the probes away', async () => {

@@ -80,6 +80,14 @@ describeOnKubeadm('etcd as static pods', () => {
     await untilSound(world, members)
   })
 
+  test('kubeadm upgrade finds a setting of etcd-reconfigure in its configuration', async () => {
+    const settings = ['max-txn-ops=256']
+    await (await run('etcd-reconfigure', { settings, backup: false, soak: '200ms' })).result()
+    // A dry run prints the configuration that it reads, but does not write etcd's manifest.
+    const upgrade = 'kubeadm upgrade node phase control-plane --dry-run --certificate-renewal=false 2>&1'
+    expect(await sh('h2', upgrade)).toMatch(/- name: max-txn-ops\s+value: "256"/)
+  })
+
   test('a new manifest does not replace one that somebody has edited since', async () => {
     const { act, environment } = actingOn(world.lab.inventory)
     try {
