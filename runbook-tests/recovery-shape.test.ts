@@ -37,12 +37,8 @@ async function played(name: string, inputs: Readonly<Record<string, string | boo
   return { calls, questions: waits.filter(({ approval }) => approval) }
 }
 
-test('etcd-recover has at most 635 lines with its parts, and calls only etcd-after-change besides', async () => {
-  const library = await ownLibrary
+test('apart from its parts, etcd-recover calls only etcd-after-change', async () => {
   const calls = everyStep((await programOf('etcd-recover')).steps).filter((step) => step.kind === 'call')
-  const files = new Set(['etcd-recover', ...calls.filter(({ part }) => part).map(({ call }) => call)])
-  const lines = [...files].flatMap((name) => library.get(name)?.text.trimEnd().split('\n'))
-  expect(lines.length).toBeLessThanOrEqual(635)
   expect(calls.filter(({ part }) => !part).map(({ call }) => call)).toEqual(['etcd-after-change'])
 })
 

@@ -125,7 +125,9 @@ steps:
         " " + string(steps.staged.kept.count) + " have a different value and are skipped because overwrite is not set: " +
         steps.staged.kept.names.join(", ") + "." }}${{ steps.staged.leased.count == 0 ? "" :
         " " + string(steps.staged.leased.count) + " have a lease and are skipped: " +
-        steps.staged.leased.names.join(", ") + "." }}
+        steps.staged.leased.names.join(", ") + "." }}${{ steps.staged.patroni.count == 0 ? "" :
+        " " + string(steps.staged.patroni.count) + " are skipped because Patroni would act on their old values: " +
+        steps.staged.patroni.names.join(", ") + ". Use patronictl to change its role or slots." }}
   - name: there are keys to restore
     onFailure: fail
     assert:

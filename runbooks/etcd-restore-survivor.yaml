@@ -108,7 +108,11 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
           - id: leases
             name: count the leased keys
             uses: leases.replace
-            with: { path: '${{ vars.chosen.path }}', revision: '${{ vars.chosen.revision }}', hosts: [] }
+            with:
+              path: ${{ vars.chosen.path }}
+              revision: ${{ vars.chosen.revision }}
+              hosts: []
+              patroni: ${{ steps.plan.patroni }}
           - set: { leases: '${{ steps.leases }}' }
       - id: question
         uses: recover.question
@@ -149,7 +153,7 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
         steps:
           - id: inPlace
             uses: survivor.leases
-            with: { loss: '${{ steps.question.loss }}' }
+            with: { loss: '${{ steps.question.loss }}', patroni: '${{ steps.plan.patroni }}' }
           - set: { leases: '${{ steps.inPlace }}' }
       - uses: etcd.config.write
         with:

@@ -4,9 +4,10 @@ name: etcd-resume-patroni
 title: Give Patroni a primary after a restore
 situation: A run was interrupted
 description: |
-  A restore keeps Patroni on hold if it cannot tell which PostgreSQL server has all rows. Start the missing servers, then
-  run this to compare them again. If a server is gone for good, name the primary. The run then asks for approval,
-  because rows that only other servers have will be lost.
+  A restore keeps Patroni on hold if it cannot tell which PostgreSQL server has all rows, or whether the site is a
+  standby cluster. Start the missing servers, then run this to compare them again. If a server is gone for good, name the
+  primary. The run then asks for approval, because rows that only other servers have will be lost, and that server's
+  configuration becomes the cluster's.
 inputs:
   cluster: { type: cluster, description: The etcd cluster that was restored }
   scope: { type: string, default: '', max: 300, description: 'The Patroni cluster. Default: all that are on hold' }
@@ -27,7 +28,8 @@ steps:
       consequences:
         - { kind: problem, text: "${{ steps.holds.positions.join(' ') }}" }
         - { kind: warning, text: "${{ steps.holds.obstacles.join(' ') }}" }
-        - { kind: change, text: 'make ${{ inputs.primary }} the PostgreSQL primary.' }
+        - { kind: change, text: "give Patroni's leader lock to ${{ inputs.primary }}." }
+        - { kind: effect, text: "${{ steps.holds.sites.join(' ') }}" }
         - { kind: loss, text: 'any rows that ${{ inputs.primary }} lacks.' }
         - {
             kind: undo,

@@ -149,7 +149,9 @@ const after = z
       .default([]),
     patroni: z
       .array(z.strictObject({ host: fileHost, path: filePath }))
-      .describe('The configuration file of each Patroni server, whose etcd3.hosts lists the members.')
+      .describe(
+        'The configuration file or directory of each Patroni server, whose etcd3.hosts lists the members.',
+      )
       .exactOptional(),
     prometheus: z
       .array(

@@ -12,7 +12,7 @@ steps:
   - id: consent
     name: '${{ inputs.choice.planned ? "undo all later writes" : inputs.choice.way == "start" ? "start the members" : "recover from a " + inputs.choice.way }}'
     approve:
-      inAdvance: inputs.approved
+      inAdvance: inputs.approved && inputs.question.replaced.unplaced.size() == 0 # Otherwise Patroni is unprotected.
       covers:
         harm: '${{ inputs.choice.way == "start" ? "change" : "data-loss" }}'
         source: ${{ inputs.question.loss.source }}

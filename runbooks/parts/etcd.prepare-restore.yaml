@@ -125,7 +125,10 @@ steps:
         steps:
           - id: leases
             uses: leases.replace
-            with: { path: '${{ steps.sent.paths[inputs.plan.hosts[0]] }}', revision: '${{ steps.usable.revision }}' }
+            with:
+              path: ${{ steps.sent.paths[inputs.plan.hosts[0]] }}
+              revision: ${{ steps.usable.revision }}
+              patroni: ${{ inputs.plan.patroni }}
             undo: snapshot.discard
           - set: { replaced: '${{ steps.leases }}' }
       - id: question

@@ -1,3 +1,6 @@
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '@jest/globals'
 import pg from 'pg'
@@ -5,7 +8,7 @@ import { stringify } from 'yaml'
 import { eventually, until } from '../support/until.ts'
 import type { Inputs } from '../support/world.ts'
 import { editInventory } from './bare.ts'
-import { type HostsWorldOptions, shell, startHostsWorld } from './world.ts'
+import { type HostsWorld, type HostsWorldOptions, shell, startHostsWorld } from './world.ts'
 
 /** Debian's Patroni and PostgreSQL on two lab hosts. Each server is named after its host. */
 
@@ -15,6 +18,14 @@ export interface PatroniOptions extends HostsWorldOptions {
   readonly failsafe?: boolean
   readonly synchronous?: boolean
   readonly declared?: boolean
+  /** Splits the configuration into the files of a directory, and declares that. */
+  readonly directory?: boolean
+  /** A release from PyPI, instead of Debian's 3.0.2. */
+  readonly release?: string
+  /** Starts as a standby cluster of another site, which is a plain PostgreSQL on `otherSite`. */
+  readonly standby?: boolean
+  /** Runs before Patroni first starts. */
+  readonly beforehand?: (world: HostsWorld) => Promise<unknown>
   readonly section?: 'etcd' | 'etcd3'
   /** Uses the shortest TTL that Patroni accepts instead of its default timing. */
   readonly quick?: boolean
@@ -23,6 +34,13 @@ export interface PatroniOptions extends HostsWorldOptions {
 }
 
 export const patroniFile = '/etc/patroni/config.yml'
+export const patroniDirectory = '/etc/patroni/conf.d'
+export const otherSite = 'h3'
+export const dataDir = '/var/lib/postgresql/shop'
+/** Prefixes a command, so that it runs as the owner of the data and finds PostgreSQL's programs. */
+export const asPostgres =
+  'cd /var/lib/postgresql; runuser -u postgres -- env PATH="$(echo /usr/lib/postgresql/*/bin):$PATH"'
+export const initdb = `${asPostgres} initdb --no-sync --data-checksums --wal-segsize=1 -A trust`
 export const databasePassword = 'Tr0ub4dor-horse'
 
 export type PatroniWorld = Awaited<ReturnType<typeof startPatroniWorld>>
@@ -34,7 +52,10 @@ export async function startPatroniWorld(options: PatroniOptions) {
     packages: ['patroni', 'python3-etcd', 'postgresql'],
     prepare: (lab) =>
       editInventory({ lab }, ({ clusters: { demo } }) => {
-        const patroni = servers.map((host) => ({ host, path: patroniFile }))
+        const patroni = servers.map((host) => ({
+          host,
+          path: options.directory ? patroniDirectory : patroniFile,
+        }))
         const spares = lab.hosts.slice(3).flatMap(({ name }) => (servers.includes(name) ? [] : name))
         Object.assign(demo ?? {}, {
           spares,
@@ -91,32 +112,75 @@ export async function startPatroniWorld(options: PatroniOptions) {
           ...(options.quick && { ttl: 20, loop_wait: 2, retry_timeout: 9 }),
           failsafe_mode: options.failsafe ?? false,
           synchronous_mode: options.synchronous ?? false,
-          postgresql: { use_pg_rewind: true, parameters: { shared_buffers: '16MB' } },
+          postgresql: { use_pg_rewind: true, parameters: { shared_buffers: '16MB', wal_level: 'logical' } },
+          ...(options.standby && { standby_cluster: { host: addressOf(otherSite), port: 5432 } }),
         },
         initdb: ['data-checksums', 'no-sync', { 'wal-segsize': '1' }],
       },
       postgresql: {
         listen: '0.0.0.0:5432',
         connect_address: `${addressOf(host)}:5432`,
-        data_dir: '/var/lib/postgresql/shop',
+        data_dir: dataDir,
         bin_dir: await on(host, 'echo /usr/lib/postgresql/*/bin'),
         pg_hba: ['local all all trust', 'host all all all trust', 'host replication all all trust'],
         authentication: { superuser: login, replication: login },
       },
     }
     await put(patroniFile, stringify(config, { aliasDuplicateObjects: false }))
-    await on(host, 'install -d -o postgres /var/lib/postgresql; systemctl enable --now patroni')
+    if (options.directory) {
+      const { scope, [section]: etcd, ...others } = config
+      await on(host, `mkdir ${patroniDirectory}`)
+      await put(
+        `${patroniDirectory}/10-base.yml`,
+        stringify({ ...others, scope: 'unused', [section]: { hosts: 'unused' } }),
+      )
+      await put(`${patroniDirectory}/20-etcd.yaml`, stringify({ [section]: etcd }))
+      await put(`${patroniDirectory}/30-scope.yml`, stringify({ scope }))
+    }
+    if (options.release) await unpack(host, options.release)
+    const start = `/usr/bin/python3 -m patroni ${options.directory ? patroniDirectory : patroniFile}`
+    await on(host, 'mkdir -p /etc/systemd/system/patroni.service.d')
+    await put(
+      '/etc/systemd/system/patroni.service.d/lab.conf',
+      `[Service]\nEnvironment=PYTHONPATH=/opt/patroni\nExecStart=\nExecStart=${start}`,
+    )
+    await on(host, 'systemctl daemon-reload; systemctl enable --now patroni')
   }
+  async function unpack(host: string, release: string): Promise<void> {
+    execFileSync('pip', ['download', '-q', '--no-deps', '-d', world.directory, `patroni==${release}`])
+    const wheel = readFileSync(join(world.directory, `patroni-${release}-py3-none-any.whl`), 'base64')
+    for (const part of wheel.match(/.{1,60000}/g) ?? [])
+      await on(host, `echo ${part} | base64 -d >>/opt/wheel`)
+    await on(host, 'python3 -m zipfile -e /opt/wheel /opt/patroni')
+  }
+  /** Starts the other site on the data that `create` writes, with the directory as its last argument. */
+  const startOtherSite = (create: string) =>
+    on(
+      otherSite,
+      `set -e
+      [ ! -e ${dataDir}/postmaster.pid ] || { ${asPostgres} pg_ctl -D ${dataDir} -m immediate stop; }
+      rm -rf ${dataDir}; ${create} ${dataDir}
+      printf '%s\\n' "listen_addresses='*'" "synchronous_standby_names=''" shared_buffers=16MB wal_keep_size=128MB >>${dataDir}/postgresql.conf
+      printf 'host %s all all trust\\n' all replication >>${dataDir}/pg_hba.conf
+      ${asPostgres} pg_ctl -D ${dataDir} -l other-site.log start`,
+    )
   const [first, second] = servers
   try {
     await Promise.all(
       lab.hosts.map(({ name }) =>
-        on(name, 'systemctl stop "postgresql*"; rm -rf /etc/postgresql/* /var/lib/postgresql/*'),
+        on(
+          name,
+          'systemctl stop "postgresql*"; rm -rf /etc/postgresql/* /var/lib/postgresql/*; install -d -o postgres /var/lib/postgresql',
+        ),
       ),
     )
+    await options.beforehand?.(world)
+    if (options.standby) await startOtherSite(initdb)
     await install(first)
-    await untilPrimary(first)
-    await eventually(() => sql(first, 'create table if not exists orders (id int)'))
+    await (options.standby ? untilStreams(first) : untilPrimary(first))
+    await eventually(() =>
+      sql(options.standby ? otherSite : first, 'create table if not exists orders (id int)'),
+    )
     await install(second)
     await untilStreams(second)
   } catch (error) {
@@ -127,7 +191,7 @@ export async function startPatroniWorld(options: PatroniOptions) {
   const run = (runbook: string, inputs: Inputs = {}) => world.start(runbook, { cluster: 'demo', ...inputs })
   return {
     ...world,
-    ...{ servers, on, addressOf, sql, isPrimary, untilPrimary, untilStreams, run },
+    ...{ servers, on, addressOf, sql, isPrimary, untilPrimary, untilStreams, run, says, startOtherSite },
     finish: async (runbook: string, inputs: Inputs = {}) =>
       (await (await run(runbook, inputs)).result()).outputs,
     async switchOver(from: string, to: string) {
@@ -148,13 +212,14 @@ export async function insertingThroughout(
   world: PatroniWorld,
   primary: string,
   work: () => Promise<unknown>,
+  hosts: readonly string[] = world.servers,
 ) {
   const rows: { readonly id: number; readonly host: string }[] = []
   const stop = new AbortController()
   let next = Number(
     (await eventually(() => world.sql(primary, 'select count(*) + coalesce(max(id), 0) from orders')))[0],
   )
-  const clients = world.servers.map(async (host) => {
+  const clients = hosts.map(async (host) => {
     for (; !stop.signal.aborted; await sleep(250)) {
       const id = ++next
       await world.sql(host, `insert into orders values (${id})`).then(

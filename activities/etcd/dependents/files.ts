@@ -6,6 +6,7 @@ import { shadowed, withHosts } from './hosts-block.ts'
 import { type ReachedMember, readMembers, serving } from './members.ts'
 import { afterChange, forEachOf, notConfigured, outcome } from './outcome.ts'
 import { type DependentFile, fileReplaceable, oneCluster } from './preconditions.ts'
+import { findHostsFile } from './patroni-files.ts'
 import { withTargets } from './prometheus-targets.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { bracketed } from '../../../dsl/util/address.ts'
@@ -14,20 +15,22 @@ import { type AfterSteps, clientUrl } from '../../../dsl/etcd/layout.ts'
 import { withEtcdHosts } from '../patroni/config-file.ts'
 
 /** Defines an action that writes the list of started members to files specified in the inventory. */
-function listingMembers<File extends DependentFile>(
+function listingMembers<File extends DependentFile, Found extends object = object>(
   filesOf: (after: AfterSteps, cluster: Cluster) => readonly File[],
   editOf: (
-    file: File,
+    file: File & Partial<Found>,
     members: readonly ReachedMember[],
     cluster: Cluster,
   ) => Omit<FileEdit, 'host' | 'path'>,
+  /** Finds the file to edit, if the inventory can name a directory. */
+  locate?: (file: DependentFile, context: ActionContext) => Promise<Found>,
 ) {
   return {
     ...afterChange,
     timeoutMs: 120_000,
     preconditions: [
       oneCluster((cluster) => filesOf(cluster.after, cluster).length > 0),
-      fileReplaceable((cluster) => filesOf(cluster.after, cluster)),
+      fileReplaceable((cluster) => filesOf(cluster.after, cluster), locate),
     ],
     run: async (asked: { readonly cluster: string }, context: ActionContext) => {
       const cluster = clusterNamed(context.inventory, asked.cluster)
@@ -35,9 +38,11 @@ function listingMembers<File extends DependentFile>(
       if (files.length === 0) return notConfigured
       const members = (await readMembers(cluster, context)).filter(({ name }) => name !== '')
       return outcome(
-        await forEachOf(files, (file) =>
-          editHostFile(context, { ...file, ...editOf(file, members, cluster) }),
-        ),
+        await forEachOf(files, async (listed) => {
+          const found: Partial<Found> = (await locate?.(listed, context)) ?? {}
+          const file = { ...listed, ...found }
+          return editHostFile(context, { ...file, ...editOf(file, members, cluster) })
+        }),
       )
     },
   }
@@ -95,17 +100,20 @@ export const prometheusTargets = defineAction({
   ),
 })
 
+const declaredPatroni = ({ after: { patroni = [] }, leftOut = [] }: Cluster) =>
+  patroni.filter(({ host }) => !leftOut.includes(host)).map((file) => ({ ...file, hasSecrets: true }))
+
 export const patroniHosts = defineAction({
   name: 'patroni.hosts',
   title: "update Patroni's etcd hosts",
-  doc: 'Sets etcd3.hosts to the current voting members in the files listed under after.patroni in the inventory. Patroni reads this setting only when it starts, and is neither reloaded nor restarted. Preserves the rest of the file and saves the previous version next to it. Skips hosts that are under leftOut, and files that use a proxy or DNS discovery.',
+  doc: 'Sets etcd3.hosts to the current voting members in the files listed under after.patroni in the inventory. In a directory, changes the file whose setting is in effect. Patroni reads this setting only when it starts, and is neither reloaded nor restarted. Preserves the rest of the file and saves the previous version next to it. Skips hosts that are under leftOut, and files that use a proxy or DNS discovery.',
   needs: ['api', 'host'],
   ...listingMembers(
-    ({ patroni = [] }, { leftOut = [] }) =>
-      patroni.filter(({ host }) => !leftOut.includes(host)).map((file) => ({ ...file, hasSecrets: true })),
-    (_file, members, { etcd }) => {
+    (_after, cluster) => declaredPatroni(cluster),
+    ({ merge }, members, { etcd }) => {
       const urls = serving(members).map((member) => member.clientUrl)
-      return { edit: (text) => withEtcdHosts(text, urls, Object.values(etcd).map(clientUrl)) }
+      return { edit: (text) => withEtcdHosts(text, urls, Object.values(etcd).map(clientUrl), merge) }
     },
+    findHostsFile,
   ),
 })

@@ -6,8 +6,14 @@ import { defineAction } from '../../engine/action/action.ts'
 import { typed } from '../../host/ssh/quote.ts'
 import { readOutput } from '../host/ask.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
-import { type PatroniCluster, patroniName, type PatroniServer, primaryText } from '../patroni/state.ts'
-import { findRunningPatroni, readDeclared } from './patroni-servers.ts'
+import {
+  type PatroniCluster,
+  patroniName,
+  type PatroniServer,
+  primaryText,
+  scopeOf,
+} from '../patroni/state.ts'
+import { type DeclaredServer, findRunningPatroni, readDeclared } from './patroni-servers.ts'
 
 export const patroniInspect = defineAction({
   name: 'patroni.inspect',
@@ -53,10 +59,7 @@ async function primariesOn(scope: ClusterScope, host: string, running: readonly 
           ({ config }) => config?.name === server.name && config.prefix === cluster.prefix,
         )
         if (!file && !(await hasAddressOf(scope, host, server))) return []
-        const words = file
-          ? ['-c', file.path, 'switchover']
-          : ['switchover', cluster.prefix.split('/').at(-2) ?? '']
-        const command = typed(['patronictl', ...words, '--leader', server.name])
+        const command = switchoverCommand(cluster.prefix, server.name, file)
         const text = `${host} runs ${server.name}, the PostgreSQL primary of ${patroniName(cluster)}. A reboot causes a failover. Switch over first: \`${command}\``
         return consequence(
           'warning',
@@ -78,6 +81,18 @@ async function primariesOn(scope: ClusterScope, host: string, running: readonly 
         `${host} has a Patroni server whose role is unknown. If it is the primary, run \`patronictl switchover\` first.`,
     ),
   ]
+}
+
+/** With Citus, patronictl needs the group. Source: Patroni 4.1.4, `_do_failover_or_switchover` in patroni/ctl.py. */
+export function switchoverCommand(
+  prefix: string,
+  leader: string,
+  file?: Pick<DeclaredServer, 'path' | 'config'>,
+) {
+  const guessed = scopeOf(prefix)
+  const words = file ? ['-c', file.path, 'switchover'] : ['switchover', guessed.scope]
+  const group = file ? file.config?.group : guessed.group
+  return typed(['patronictl', ...words, ...(group ? ['--group', group] : []), '--leader', leader])
 }
 
 /** Prints the host's own addresses and name, then the addresses of the names in its arguments. */

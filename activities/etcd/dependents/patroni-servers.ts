@@ -1,22 +1,16 @@
 import { normalAddress } from '../../../dsl/util/address.ts'
-import { ActionError, attempt } from '../../common/failure.ts'
+import { attempt } from '../../common/failure.ts'
 import type { ClusterScope } from '../host/etcd-host.ts'
 import { readLeased } from '../leases/census.ts'
-import { patroniConfigIn } from '../patroni/config-file.ts'
-import { missingFile, readHostFile } from './host-file.ts'
+import type { KnownServers } from '../patroni/hold.ts'
+import { readPatroniFiles } from './patroni-files.ts'
 import { findServingEndpoint } from '../inspect/serving-endpoint.ts'
 
 /** Reads the configuration of each Patroni server in the inventory. `why` is set instead if that is not possible. */
 export const readDeclared = ({ context, cluster }: ClusterScope, files = cluster.after.patroni ?? []) =>
   Promise.all(
     files.map(async ({ host, path }) => {
-      const read = await attempt(async () => {
-        const { text } = await readHostFile(context.host(host), { path, hasSecrets: true })
-        if (text === undefined) throw new ActionError(missingFile(host, path))
-        const config = patroniConfigIn(text)
-        if (!config) throw new ActionError(`${path} on ${host} is not valid YAML.`)
-        return config
-      })
+      const read = await attempt(async () => (await readPatroniFiles(context.host(host), path)).config)
       const place = { host, path, address: normalAddress(context.host(host).address) }
       return 'why' in read
         ? { ...place, why: read.why, config: undefined }
@@ -40,4 +34,28 @@ export async function findRunningPatroni({ context, cluster }: ClusterScope) {
     running: [],
     unknown: `Could not check whether Patroni uses ${cluster.name}: ${read.why}`,
   }
+}
+
+/**
+ * Lists the servers that a restore must hold even if its data lacks them: the declared ones, those that use the cluster
+ * if it `isServing`, and the Patroni clusters that a newer backup has `counted`.
+ */
+export async function findKnownServers(
+  scope: ClusterScope,
+  { isServing = false, counted = [] }: { isServing?: boolean; counted?: readonly string[] | undefined } = {},
+): Promise<KnownServers> {
+  const [declared, found] = await Promise.all([readDeclared(scope), isServing && findRunningPatroni(scope)])
+  const blank = { name: '', apiUrl: '', databaseUrl: '', host: '', address: '' }
+  return [
+    // A manifest has names for display. One that had to be shortened or escaped is no prefix.
+    ...counted.flatMap((name) => (/^[\w/.-]{2,99}$/.test(name) ? { ...blank, prefix: `${name}/` } : [])),
+    ...declared.map(({ host, address, config }) => {
+      const { name = '', apiUrl = '', databaseUrl = '', prefix = '', section } = config ?? {}
+      // The v2 API has keys of its own, which a hold does not reach.
+      return { name, apiUrl, databaseUrl, host, address, prefix: section === 'etcd' ? '' : prefix }
+    }),
+    ...(found ? found.running : []).flatMap(({ prefix, servers }) =>
+      servers.map(({ name, apiUrl, databaseUrl }) => ({ ...blank, prefix, name, apiUrl, databaseUrl })),
+    ),
+  ]
 }

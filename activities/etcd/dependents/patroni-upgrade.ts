@@ -6,7 +6,12 @@ import { findRunningPatroni, readDeclared } from './patroni-servers.ts'
 
 /** These releases need a login to list members and renew leases. Source: the release notes of Patroni 4.1.1. */
 const needLogin = ['3.4.42', '3.5.28', '3.6.9']
-const firstWithLogin = '4.1.1'
+
+/** The fix is in 3.3.9, 4.0.8 and 4.1.1. Source: the release notes of each, and `lease_keepalive` in patroni/dcs/etcd3.py. */
+function canLogIn(version: string): boolean {
+  const isFrom = (first: string) => compareVersions(version || '0.0.0', first) >= 0
+  return isFrom('4.1.1') || (isFrom('4.0.8') && !isFrom('4.1.0')) || (isFrom('3.3.9') && !isFrom('4.0.0'))
+}
 
 interface PatroniUse {
   readonly to: string
@@ -18,7 +23,7 @@ interface PatroniUse {
 
 /** Returns the reasons why Patroni could not use another version of etcd. */
 export function whyPatroniIsCutOff({ to, usesAuth, servers, onV2 }: PatroniUse): string[] {
-  const old = servers.filter(({ version }) => !(compareVersions(version || '0.0.0', firstWithLogin) >= 0))
+  const old = servers.filter(({ version }) => !canLogIn(version))
   const needsLogin = usesAuth && hasFix(to, needLogin)
   return problemsOf(
     minorOf(to) >= 6 &&
@@ -26,7 +31,7 @@ export function whyPatroniIsCutOff({ to, usesAuth, servers, onV2 }: PatroniUse):
       `Patroni uses etcd's v2 API (${listed(onV2, 5)}), which etcd ${to} does not have. Change Patroni's configuration from etcd to etcd3 first.`,
     needsLogin &&
       old.length > 0 &&
-      `With authentication, etcd ${to} needs Patroni ${firstWithLogin} or later. Upgrade Patroni on ${listed(
+      `With authentication, etcd ${to} needs Patroni 3.3.9, 4.0.8, 4.1.1 or a later release of those series. Upgrade Patroni on ${listed(
         old.map(({ name, version }) => `${name} (${version || 'unknown version'})`),
         10,
       )} first.`,

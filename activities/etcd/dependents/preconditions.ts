@@ -33,13 +33,18 @@ export type DependentFile = Pick<FileEdit, 'host' | 'path' | 'create' | 'hasSecr
 /** Builds the precondition that another system's file can be replaced. One failing host does not block the others. */
 export const fileReplaceable = (
   filesOf: (cluster: Cluster) => readonly DependentFile[],
+  locate?: (file: DependentFile, context: ActionContext) => Promise<object>,
 ): Precondition<Input> => ({
   name: 'file-replaceable',
   requires: 'At least one of the files listed in the inventory can be read and replaced.',
   inputs: ['cluster'],
   check: async ({ cluster }, context) => {
     const files = filesOf(clusterNamed(context.inventory, cluster))
-    const answers = await Promise.all(files.map((file) => checkFile(file, context)))
+    const check = async (file: DependentFile) => {
+      const found = await attempt(async () => ({ ...file, ...(await locate?.(file, context)) }))
+      return 'why' in found ? unknown(found.why) : checkFile(found.value, context)
+    }
+    const answers = await Promise.all(files.map(check))
     return answers.some(({ is }) => is === 'yes') ? yes : allOf(answers)
   },
 })

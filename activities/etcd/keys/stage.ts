@@ -11,6 +11,7 @@ import { noPoint, restorePoint } from '../changes/point.ts'
 import { type Keyspace, noLease } from '../client/keyspace.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { changesOf } from '../changes/changes-of.ts'
+import { isUnsafeForPatroni } from '../patroni/single-keys.ts'
 import { changesDecryptable } from '../restore/changes-apply.ts'
 import { scratchLimitMs, withScratchEtcd } from '../restore/scratch.ts'
 import { isBeingDeleted, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
@@ -43,7 +44,7 @@ const keptDays = 7
 export const keysStage = defineAction({
   name: 'keys.stage',
   title: 'stage the old keys',
-  doc: `Reads keys at the restore point, compares them with the current keys, and writes those to be restored to a file in a host's work directory. To read from a backup, starts a temporary etcd on that host. Skips keys with a lease. Limited to ${mostKeys} keys and ${bytesText(maxKeyBytes)}. Deletes staged files older than ${keptDays} days. Does not change the cluster.`,
+  doc: `Reads keys at the restore point, compares them with the current keys, and writes those to be restored to a file in a host's work directory. To read from a backup, starts a temporary etcd on that host. Skips keys with a lease, and Patroni's keys except a configuration that keeps the site's role and slots. Limited to ${mostKeys} keys and ${bytesText(maxKeyBytes)}. Deletes staged files older than ${keptDays} days. Does not change the cluster.`,
   effect: 'change',
   needs: ['api', 'workHost'],
   subject: ['cluster'],
@@ -54,6 +55,10 @@ export const keysStage = defineAction({
     overwritten: group('Keys that have a different value and would be overwritten'),
     kept: group('Keys that have a different value and would be left unchanged'),
     leased: group('Keys that had or have a lease and are skipped'),
+    patroni: group('Keys that are skipped because Patroni would act on their old values').default({
+      count: 0,
+      names: [],
+    }),
     same: z.int().describe('The number of unchanged keys'),
   }),
   example: { cluster: 'demo', host: 'host-4', prefix: 'config/', point: { ...noPoint, revision: 1200 } },
@@ -65,18 +70,27 @@ export const keysStage = defineAction({
     const former = await readFormer(context, asked, selection, live)
     const { revision, clusterId } = await live.now()
     await refuseTerminating(selection, former, live)
-    const groups: Record<'missing' | 'overwritten' | 'kept' | 'leased' | 'same', StagedKeys['keys']> = {
+    const groups: Record<
+      'missing' | 'overwritten' | 'kept' | 'leased' | 'patroni' | 'same',
+      StagedKeys['keys']
+    > = {
       missing: [],
       overwritten: [],
       kept: [],
       leased: [],
+      patroni: [],
       same: [],
     }
-    const look = async (one: FormerKey) => ({ ...one, now: await live.get(one.key, revision) })
-    for await (const { key, value, now } of inOrder(former.all(), 16, look)) {
+    const look = async (one: FormerKey) => ({
+      ...one,
+      now: await live.get(one.key, revision),
+      isUnsafe: await isUnsafeForPatroni(live, one.key, (key) => former.get(key)?.value),
+    })
+    for await (const { key, value, now, isUnsafe } of inOrder(former.all(), 16, look)) {
       if (value === undefined || (now && now.lease !== noLease)) groups.leased.push({ key, value: key })
+      else if (now?.value.equals(value)) groups.same.push({ key, value })
+      else if (isUnsafe) groups.patroni.push({ key, value })
       else if (now === undefined) groups.missing.push({ key, value })
-      else if (now.value.equals(value)) groups.same.push({ key, value })
       else if (!asked.overwrite) groups.kept.push({ key, value })
       else
         groups.overwritten.push({
@@ -97,6 +111,7 @@ export const keysStage = defineAction({
       overwritten: shown(groups.overwritten),
       kept: shown(groups.kept),
       leased: shown(groups.leased),
+      patroni: shown(groups.patroni),
       same: groups.same.length,
     }
   },

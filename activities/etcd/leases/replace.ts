@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { collect, inOrder } from '../../common/in-order.ts'
 import { allKeys, type Keyspace, noLease } from '../client/keyspace.ts'
-import { holdWrites } from '../patroni/hold.ts'
+import { holdWrites, type KnownServers, unplacedHosts } from '../patroni/hold.ts'
 import { findPatroni, patroniPrefixOf } from '../patroni/state.ts'
 import { censusOf } from './census.ts'
 import { rewrite, writeAll } from './rewrite.ts'
@@ -24,7 +24,12 @@ const mostListed = 500
 export type LeasedData = Awaited<ReturnType<typeof readLeasedData>>
 
 /** `startedMs` is a time before etcd started. */
-export async function readLeasedData(keyspace: Keyspace, revision: number, startedMs: number) {
+export async function readLeasedData(
+  keyspace: Keyspace,
+  revision: number,
+  startedMs: number,
+  known: KnownServers,
+) {
   const ttlOf = async (id: string) => [id, await keyspace.leaseSeconds(id)] as const
   const granted = new Map(await collect(inOrder(await keyspace.leases(), 32, ttlOf)))
   // A lease that has already expired cannot have been longer than this.
@@ -37,14 +42,28 @@ export async function readLeasedData(keyspace: Keyspace, revision: number, start
     // Copy the key, because it shares its memory with the whole page.
     if (lease !== noLease)
       leased.push({ key: Buffer.from(key), seconds: granted.get(lease) ?? expiredSeconds })
-    else if (patroniPrefixOf(key) !== undefined) candidates.push(Buffer.from(key))
+    if (patroniPrefixOf(key) !== undefined) candidates.push(Buffer.from(key))
   }
-  const patroni = await findPatroni(keyspace, candidates, revision)
+  const patroni = await findPatroni(
+    keyspace,
+    candidates,
+    revision,
+    known.flatMap(({ prefix }) => prefix || []),
+  )
   const census = censusOf(
     leased.map(({ key }) => key),
     patroni,
   )
-  return { revision, keys, leases: [...granted.keys()], leased, patroni, census }
+  return {
+    revision,
+    keys,
+    leases: [...granted.keys()],
+    leased,
+    patroni,
+    census,
+    known,
+    unplaced: unplacedHosts(known, patroni),
+  }
 }
 
 /**
@@ -52,8 +71,10 @@ export async function readLeasedData(keyspace: Keyspace, revision: number, start
  * caller finishes within that time.
  */
 export async function replaceLeases(keyspace: Keyspace, data: LeasedData, leastSeconds: number) {
-  const { revision, leased, patroni } = data
-  const holds = (await collect(inOrder(patroni, 8, (one) => holdWrites(keyspace, one, revision)))).flat()
+  const { revision, leased, patroni, known } = data
+  const holds = (
+    await collect(inOrder(patroni, 8, (one) => holdWrites(keyspace, one, revision, known)))
+  ).flat()
   const ofPatroni = new Set(holds.map(({ key }) => key.toString('base64')))
   const groups: { readonly seconds: number; readonly keys: string[] }[] = []
   for (const { key, seconds } of leased.toSorted((a, b) => b.seconds - a.seconds)) {

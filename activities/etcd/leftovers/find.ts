@@ -1,4 +1,5 @@
 import { recordOf } from '../../../dsl/util/json.ts'
+import { listPatroniFiles } from '../dependents/patroni-files.ts'
 import { attempt } from '../../common/failure.ts'
 import type { ActionContext, RecordedRuns } from '../../engine/action/action.ts'
 import { hostsOf } from '../client/pool.ts'
@@ -33,9 +34,12 @@ export async function findLeftovers(context: ActionContext, clusterName: string,
   const own = hostsOf(cluster)
   const hosts = await Promise.all(
     [...new Set([...own, ...edited.map(({ host }) => host)])].map(async (name) => {
-      const files = [...edited.filter(({ host }) => host === name), ...(firewall ? [firewall] : [])].map(
-        ({ path }) => path,
+      const listed = [...edited.filter(({ host }) => host === name), ...(firewall ? [firewall] : [])]
+      // Patroni's configuration can be a directory.
+      const inside = patroni.flatMap(({ host, path }) =>
+        host === name ? listPatroniFiles(context.host(name), path).catch(() => []) : [],
       )
+      const files = [...new Set([...listed.map(({ path }) => path), ...(await Promise.all(inside)).flat()])]
       // On a host that only runs a dependent system, etcd's paths simply do not exist.
       const host = {
         ...etcdHost({ cluster, host: own.includes(name) ? name : (own[0] ?? '') }, context),

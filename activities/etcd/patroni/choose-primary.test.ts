@@ -5,6 +5,7 @@ import type { PatroniServer } from './state.ts'
 
 const server = (name: string, more: Partial<PatroniServer> = {}): PatroniServer => ({
   ...{ name, lease: '1', version: '4.1.6', addresses: [], isRunning: true, isPrimary: false },
+  ...{ apiUrl: '', databaseUrl: '', isStandbyLeader: false, isPaused: false },
   ...{ timeline: 2, position: 100, hasReplicated: true, priority: 1, ...more },
 })
 

@@ -1,5 +1,6 @@
 import { listed } from '../../../dsl/util/near.ts'
 import { slotOf } from './hold.ts'
+import type { Answer } from './rest-api.ts'
 import type { PatroniServer } from './state.ts'
 
 export type PrimaryChoice =
@@ -29,7 +30,7 @@ export function choosePrimary(expected: readonly string[], servers: readonly Pat
       why: `${listed(missing, 10)} did not register in the restored etcd, and may have the newest rows.`,
     }
   const stopped = servers.filter((one) => !one.isRunning || one.timeline === 0 || one.position === 0)
-  // Starting a server means ending the pause, which would demote a running primary.
+  // A primary that runs without the lock is paused, so nobody starts the others.
   if (stopped.length > 0)
     return {
       is: primary ? 'missing' : 'stopped',
@@ -56,6 +57,28 @@ export function choosePrimary(expected: readonly string[], servers: readonly Pat
   return server
     ? { is: 'promotable', server }
     : { is: 'conflicting', why: `The newest rows are on ${namesOf(newest)}, whose tags forbid a promotion.` }
+}
+
+/**
+ * Judges what the servers of a frozen hold say. Returns undefined if none of them accepts writes.
+ *
+ * A primary stays in failsafe mode only while every server that could replace it confirms it, so the others need not
+ * answer. Source: Patroni 4.1.4, `check_failsafe_topology` and `is_healthiest_node` in patroni/ha.py.
+ */
+export function judgeAnswers(
+  expected: readonly string[],
+  answers: readonly Answer[],
+): PrimaryChoice | undefined {
+  const primary = answers.find(({ isPrimary, isStandbyLeader }) => isPrimary && !isStandbyLeader)
+  if (!primary) return undefined
+  const reported = answers.filter((one) => one.isPrimary || (one.timeline > 0 && one.position > 0))
+  const choice = choosePrimary([], reported)
+  if (choice.is !== 'running' || (primary.isCutOff && primary.isFailsafe)) return choice
+  const silent = missingServers(expected, reported)
+  if (primary.isCutOff && primary.isPaused && silent.length === 0) return choice
+  const doubt =
+    silent.length > 0 ? `${listed(silent, 10)} did not answer` : 'it is neither paused nor in failsafe mode'
+  return { is: 'missing', why: `${primary.name} keeps running as the primary, but ${doubt}.` }
 }
 
 const namesOf = (servers: readonly PatroniServer[]): string =>

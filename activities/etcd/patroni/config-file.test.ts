@@ -41,3 +41,12 @@ test.each([
   ['scope: shop\ncitus: { group: 0 }', '/service/shop/0/'],
   ['name: a', undefined],
 ])('the keys of %j', (text, prefix) => expect(patroniConfigIn(text)?.prefix).toBe(prefix))
+
+test.each([
+  [['etcd3: { hosts: a }', 'etcd3: { hosts: b }', 'etcd3: { port: 1 }'], ['b:1'], 1],
+  [['etcd3: { hosts: a }', 'etcd3: { host: b }'], ['a:2379'], 0],
+  [['etcd3: { hosts: a }', 'etcd3: { hosts: null, host: b }', 'name: n'], ['b:2379'], 1],
+  [['etcd: { hosts: a }', 'etcd: null\netcd3: { hosts: b }'], ['b:2379'], 1],
+])('merges the files of a directory: %j', (texts, hosts, hostsFile) =>
+  expect(patroniConfigIn(...texts)).toMatchObject({ section: 'etcd3', hosts, hostsFile }),
+)

@@ -1,6 +1,6 @@
 import { isMap, isNode, isScalar, isSeq, parse, parseDocument, type YAMLSeq } from 'yaml'
 import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
-import { recordOf } from '../../../dsl/util/json.ts'
+import { isRecord, recordOf } from '../../../dsl/util/json.ts'
 
 /** Reads and edits Patroni's configuration file. Source: Patroni 4.1.6, `get_etcd_client` in patroni/dcs/etcd.py. */
 
@@ -19,10 +19,25 @@ function settingsIn(text: string) {
 const wordOf = (value: unknown): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : ''
 
-/** Returns undefined if the text is not valid YAML. */
-export function patroniConfigIn(text: string) {
-  const all = settingsIn(text)
-  if (!all) return undefined
+type Settings = Readonly<Record<string, unknown>>
+
+/** A later file adds to the mappings of an earlier one, and null removes a key. Source: `patch_config` in patroni/utils.py. */
+const patched = (before: Settings, patch: Settings): Settings =>
+  Object.fromEntries(
+    Object.entries({ ...before, ...patch }).flatMap(([name, value]) => {
+      const earlier = before[name]
+      if (value === null) return []
+      return [[name, isRecord(value) && isRecord(earlier) ? patched(earlier, value) : value]]
+    }),
+  )
+
+/** Takes the texts of the files in the order in which Patroni reads them. Returns undefined if one is not valid YAML. */
+export function patroniConfigIn(...texts: readonly string[]) {
+  const each = texts.map(settingsIn).filter((one) => one !== undefined)
+  if (each.length < texts.length) return undefined
+  const all = each.reduce<Settings>(patched, {})
+  const [api, database] = [recordOf(all['restapi']), recordOf(all['postgresql'])]
+  const [apiAddress, databaseAddress] = [api, database].map((one) => wordOf(one['connect_address']))
   // Patroni tries the sections in alphabetical order. Source: `get_dcs` in patroni/dcs/__init__.py.
   const section = (['etcd', 'etcd3'] as const).find((name) => name in all)
   const etcd = recordOf(section && all[section])
@@ -32,6 +47,19 @@ export function patroniConfigIn(text: string) {
   return {
     section,
     name: wordOf(all['name']),
+    /** The Citus group, or "". */
+    group,
+    apiUrl: apiAddress ? `${api['certfile'] ? 'https' : 'http'}://${apiAddress}/patroni` : '',
+    databaseUrl: databaseAddress
+      ? `postgres://${databaseAddress}/${wordOf(database['database']) || 'postgres'}`
+      : '',
+    dataDir: wordOf(database['data_dir']),
+    /** The index of the file whose hosts are in effect; the last one if none has any. */
+    hostsFile:
+      ['hosts', 'host']
+        .filter((name) => name in etcd)
+        .map((name) => each.findLastIndex((one) => name in recordOf(section && one[section])))
+        .concat(each.length - 1)[0] ?? 0,
     /** Undefined if the file does not name the scope. */
     prefix:
       all['scope'] === undefined
@@ -51,13 +79,17 @@ export function patroniConfigIn(text: string) {
 
 const hostOf = (url: string): string => url.replace(/^https?:\/\//, '')
 
-/** Sets the hosts to `urls`. `known` has the client URL of every host of the cluster. */
+/**
+ * Sets the hosts to `urls`. `known` has the client URL of every host of the cluster. `merge` returns the configuration
+ * with a given text for this file, if there are others.
+ */
 export function withEtcdHosts(
   text: string,
   urls: readonly string[],
   known: readonly string[],
+  merge: (text: string) => ReturnType<typeof patroniConfigIn> = patroniConfigIn,
 ): Edited & { readonly note?: string | false } {
-  const config = patroniConfigIn(text)
+  const config = merge(text)
   if (!config) return { ok: false, message: 'it is not valid YAML' }
   const { section = 'etcd3', hosts, instead, usesProxies, protocol } = config
   if (instead)
@@ -70,7 +102,7 @@ export function withEtcdHosts(
     `etcd does not serve ${protocol}. Change ${section}.protocol and restart Patroni.`
   if (wanted.toSorted().join() === hosts.toSorted().join()) return { ok: true, text, note }
   const edited = replaced(text, section, wanted)
-  return patroniConfigIn(edited)?.hosts.toSorted().join() === wanted.toSorted().join()
+  return merge(edited)?.hosts.toSorted().join() === wanted.toSorted().join()
     ? { ok: true, text: edited, note }
     : { ok: false, message: `it must set ${section}.hosts once, without an anchor or a merge key` }
 }

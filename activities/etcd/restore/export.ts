@@ -18,8 +18,9 @@ import { whyWorkHostUnfit } from '../backup/work-host.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import { failureOf } from '../client/errors.ts'
 import { type EtcdHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
+import type { KnownServers } from '../patroni/hold.ts'
 import { programsInstalled, roomForScratch } from './preconditions.ts'
-import { longSeconds, readData, replaceIn, shortSeconds } from './replace-leases.ts'
+import { knownTo, longSeconds, readData, replaceIn, shortSeconds } from './replace-leases.ts'
 import { scratchLimitMs, withScratchEtcd } from './scratch.ts'
 import { expectedBackups } from '../history/expected.ts'
 
@@ -85,11 +86,15 @@ export const snapshotExport = defineAction({
     const { cluster, remote } = host
     const { token, ...origin } = await readOrigin(host, asked)
     const path = `${remote.workDir}/exports/${plainName(cluster.name)}-r${asked.point.revision}-${tagOf(context)}.db`
-    const [files, request] = [hostFiles(remote, context.signal), { ...asked, ...origin, result: path }]
+    const patroni = await knownTo(asked, context)
+    const [files, request] = [
+      hostFiles(remote, context.signal),
+      { ...asked, ...origin, patroni, result: path },
+    ]
     try {
       const made = (await write(host, request, shortSeconds)) ?? (await write(host, request, longSeconds))
       if (!made) throw new ActionError('Leases expired while they were being replaced. Try again.')
-      const { isOnHold, ...figures } = made
+      const { isOnHold, unplaced, ...figures } = made
       const fits = await verify(host, { ...made, path, token })
       const tokenPath = fits ? `${path}.token` : ''
       if (token && fits) await files.put(tokenPath, token)
@@ -97,6 +102,8 @@ export const snapshotExport = defineAction({
         token !== undefined &&
           !fits &&
           'The saved server token does not match this data, so it was not exported.',
+        unplaced.length > 0 &&
+          `Stop Patroni on ${unplaced.join(', ')}, whose keys are unknown and not on hold. After the restore, start its last primary first.`,
         managingPrograms[cluster.managed?.by ?? 'other'].restore(
           basename(path),
           basename(tokenPath),
@@ -152,7 +159,12 @@ async function readOrigin(host: EtcdHost, { point, revision, byTime }: z.output<
   }
 }
 
-type Writing = z.output<typeof input> & { marker: ExportMarker; bump: number; result: string }
+type Writing = z.output<typeof input> & {
+  marker: ExportMarker
+  bump: number
+  result: string
+  patroni: KnownServers
+}
 
 /** Returns undefined if a new lease expired before the data was saved. */
 function write({ cluster, context }: EtcdHost, request: Writing, leastSeconds: number) {
@@ -163,7 +175,7 @@ function write({ cluster, context }: EtcdHost, request: Writing, leastSeconds: n
     const { endpoint } = scratch
     // The alarms refer to members that the restored cluster may not have.
     for (const alarm of await endpoint.alarms(options)) await endpoint.disarm(alarm, options)
-    const data = await readData(scratch, context, request.revision + bump)
+    const data = await readData(scratch, context, request.revision + bump, request.patroni)
     const written = await endpoint.put(exportKey, Buffer.from(JSON.stringify(marker)), options)
     const replaced = keepLeases ? written : await replaceIn(scratch, context, data, leastSeconds)
     if (!replaced) return undefined
@@ -172,7 +184,14 @@ function write({ cluster, context }: EtcdHost, request: Writing, leastSeconds: n
     const { sha256, revision } = await scratch.save()
     if (revision > replaced.revision && !keepLeases) return undefined
     const isOnHold = !keepLeases && data.patroni.length > 0
-    return { sha256, revision: replaced.revision, keys, leasedKeys: data.leased.length, isOnHold }
+    return {
+      sha256,
+      revision: replaced.revision,
+      keys,
+      leasedKeys: data.leased.length,
+      isOnHold,
+      unplaced: data.unplaced,
+    }
   })
 }
 

@@ -21,7 +21,7 @@ export const recoveryQuestion = z.strictObject({
     'snapshotUnknown',
     'endpointsBefore',
     'endpoints',
-    'hasPatroni',
+    'patroni',
     'backups',
   ).describe('The output of recover.plan'),
   sent: distributed

@@ -16,5 +16,5 @@ meta=0
 [ "$(number 64 8)" -ge "$(number $((size + 64)) 8)" ] || meta=$size
 od -An -v -tx1 -j$(($(number $((meta + 32)) 8) * size)) -N"$size" "$snapshot" | tr -d ' \n' |
   grep -Eq '6c656173650{48}02000000' || exit 1
-LC_ALL=C grep -aqF /initialize "$snapshot"
+LC_ALL=C grep -aqF -e /initialize -e quorate/patroni/ "$snapshot"
 [ $? -eq 1 ]

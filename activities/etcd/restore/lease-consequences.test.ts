@@ -16,9 +16,14 @@ test.each([
   ['prepared data', { replaced: { beganAt: 'now', census } }, ['patroni-held', 'leases-end']],
   ['data without leases', { replaced: { beganAt: 'now' } }, ['no-leases']],
   [
-    'data without the declared Patroni',
-    { replaced: { beganAt: 'now' }, plan: { hasPatroni: true } },
+    'a declared Patroni that could not be put on hold',
+    { replaced: { beganAt: 'now', unplaced: ['h1'] } },
     ['patroni-absent', 'no-leases'],
+  ],
+  [
+    'a declared Patroni',
+    { plan: { patroni: [{ prefix: '/service/shop/' }] } },
+    ['patroni-held', 'leases-end'],
   ],
   ['keepLeases', { choice: { ...backup, keepLeases: true } }, ['revived-leases', 'patroni-unprotected']],
   ['a run of an earlier release', { choice: backup, canReplaceLeases: false }, ['revived-leases']],

@@ -3,10 +3,11 @@ import { countOf } from '../../../dsl/util/text.ts'
 import { revivedLeases } from '../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../common/consequence-schema.ts'
 import type { LeaseCensus } from '../leases/census.ts'
+import { patroniName } from '../patroni/state.ts'
 import { type RecoveryFigures, type RecoveryQuestion, chosenBackup } from './figures.ts'
 
 const onHold =
-  "its leader lock is taken over, its member, sync and failover keys are deleted, and it is paused until its servers have reported. A running primary keeps its role. Otherwise the server that has all rows is promoted, or nobody if that cannot be determined. Patroni's dynamic configuration reverts to the restored one."
+  'its leader lock is taken over, and its configuration, system identifier, member and sync keys are deleted. A primary that is still running keeps its role if its REST API answers. Otherwise the server that has all rows gets the lock, or nobody if that cannot be determined. That server writes its own configuration back, so the site keeps its current role and its permanent slots.'
 
 /** Lists a restore's effects on locks. Until the data has been read, the figures are those of the latest backup. */
 export function consequencesForLeases(
@@ -17,7 +18,8 @@ export function consequencesForLeases(
   const census = isRead
     ? replaced.census
     : ((sent ? sent.backups[0] : chosenBackup(choice, plan))?.leased ?? choice.survey.newestBackup.leased)
-  const patroni = listed(census?.patroni ?? [], 5)
+  const known = replacesLeases && !isRead ? plan.patroni.filter(({ prefix }) => prefix).map(patroniName) : []
+  const patroni = listed([...new Set([...(census?.patroni ?? []), ...known])], 5)
   if (!mayLoseWrites)
     return consequence(
       'note',
@@ -41,18 +43,19 @@ export function consequencesForLeases(
         'patroni-unprotected',
         choice.keepLeases &&
           patroni &&
-          `The keys of Patroni (${patroni}) return unchanged, so a former primary can promote itself and destroy newer rows. Stop Patroni first, or run again without keepLeases.`,
+          `The keys of Patroni (${patroni}) return unchanged, so a former primary can promote itself and destroy newer rows, and the site gets its former role and slots. Run again without keepLeases.`,
         'Patroni can promote a stale server.',
       ),
     ]
+  // Until the data has been read, a server whose configuration is unknown may belong to a cluster in it.
+  const unknown = census && patroni === '' ? plan.patroni.map(({ host }) => host) : []
+  const unplaced = listed(isRead ? replaced.unplaced : unknown, 10)
   const absent = consequence(
     'warning',
     'patroni-absent',
-    plan.hasPatroni &&
-      census !== undefined &&
-      patroni === '' &&
-      'The inventory declares Patroni, but its keys were not found in this data, so the run cannot put it on hold. Stop Patroni on every server except the last primary before you approve.',
-    "Patroni's keys are missing; stop its replicas.",
+    unplaced &&
+      `Patroni on ${unplaced} cannot be put on hold: it is not in this data, and its configuration is unreadable, names no scope or uses the v2 API. Stop Patroni on every server of that cluster except the last primary before you approve.`,
+    "Patroni's keys are unknown; stop its replicas.",
   )
   if (isRead && census?.keys === 0 && patroni === '')
     return [...absent, ...consequence('note', 'no-leases', 'The data has no leased keys.')]

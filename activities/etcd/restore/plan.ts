@@ -19,6 +19,8 @@ import { placementSentences } from './sentences.ts'
 import { restoreToken } from './restore-stage.ts'
 import { noSavedSettings, savedSettings } from '../config/saved-settings.ts'
 import { endpointsOn } from '../dependents/endpoints.ts'
+import { findKnownServers } from '../dependents/patroni-servers.ts'
+import { knownServers } from '../patroni/hold.ts'
 import { backupView } from '../backup/view.ts'
 
 export const placement = z.strictObject({
@@ -44,6 +46,9 @@ export const placement = z.strictObject({
   endpointsBefore: z.array(z.string()).default([]).describe("The old members' client URLs"),
   endpoints: z.array(z.string()).default([]).describe("The restored members' client URLs"),
   hasPatroni: z.boolean().default(false).describe('True if the inventory declares Patroni'),
+  patroni: knownServers
+    .default([])
+    .describe('The Patroni servers to put on hold, even if the data lacks their keys'),
   saved: savedSettings
     .default(noSavedSettings)
     .describe('The settings in the backup, if no host has a configuration to copy'),
@@ -120,6 +125,7 @@ export const recoverPlan = defineAction({
       hosts: [],
       endpointsBefore: [],
       endpoints: [],
+      patroni: [],
     }
     return { ...blank, ...summaryOf(placed, listOf(given['left']).map(textOf)), ...given, seats }
   },
@@ -172,6 +178,10 @@ export const recoverPlan = defineAction({
         seats.length > 0 ? seats.map(({ host }) => host) : Object.values(listed.members),
       ),
       hasPatroni: (listed.after.patroni ?? []).length > 0,
+      patroni: await findKnownServers(
+        { context, cluster: listed },
+        { isServing: choice?.survey.lost === false, counted: choice?.survey.newestBackup.leased?.patroni },
+      ),
       initialCluster: initialClusterText(Object.fromEntries(peers)),
       token: restoreToken(context),
       at: Object.fromEntries(

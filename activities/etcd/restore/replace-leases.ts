@@ -14,10 +14,12 @@ import { findBandwidth } from '../backup/bandwidth.ts'
 import { loginReadable } from '../backup/etcdctl-access.ts'
 import { hostFiles } from '../backup/files.ts'
 import { EtcdError, failureOf } from '../client/errors.ts'
+import { findKnownServers } from '../dependents/patroni-servers.ts'
 import { askScript } from '../host/ask.ts'
 import { etcdHost } from '../host/etcd-host.ts'
 import { leaseCensus } from '../leases/census.ts'
 import { newLease, readLeasedData, replaceLeases } from '../leases/replace.ts'
+import { type KnownServers, knownServers } from '../patroni/hold.ts'
 import { dataLoss, loss } from './data-loss.ts'
 import { programsInstalled, roomForScratch, runbookForLoss } from './preconditions.ts'
 import { editedDirectory, receivedDirectory } from './received-copies.ts'
@@ -27,6 +29,10 @@ import { memberData, survivorStopped } from './survivor-preconditions.ts'
 
 export const replacedLeases = z.strictObject({
   census: leaseCensus.describe('The leased keys and the Patroni clusters in the data'),
+  unplaced: z
+    .array(z.string())
+    .default([])
+    .describe('The hosts of declared Patroni servers that could not be put on hold'),
   leases: z.array(newLease).describe('The 500 shortest new leases, for leases.end'),
   beganAt: z.string().describe('When this step began, in UTC'),
   paths: z
@@ -44,6 +50,7 @@ const onHost = z.strictObject({
   cluster: z.string().describe('The cluster to restore'),
   host: z.string().describe('The host that has the data'),
   revision: z.int().min(0).describe('The revision of the data'),
+  patroni: knownServers.optional().describe('From recover.plan. Default: the servers in the inventory'),
 })
 
 const input = onHost.extend({
@@ -85,7 +92,7 @@ const roomForLeases: Precondition<Pick<Input, 'cluster' | 'host' | 'path'>> = {
 export const leasesReplace = defineAction({
   name: 'leases.replace',
   title: "replace the snapshot's leases",
-  doc: "Makes a snapshot safe for clients that use locks. A temporary etcd moves the leased keys to new leases, which no client can renew, and puts each Patroni cluster on hold until patroni.resume. The result replaces the run's copies of the snapshot. A snapshot without leases or Patroni's keys is left as it is. Does not change the cluster.",
+  doc: "Makes a snapshot safe for clients that use locks. A temporary etcd moves the leased keys to new leases, which no client can renew, and puts each Patroni cluster on hold until patroni.resume. The result replaces the run's copies of the snapshot. A Patroni cluster that is known but not in the snapshot is put on hold too. Otherwise, a snapshot without leases or Patroni's keys is left as it is. Does not change the cluster.",
   effect: 'change',
   needs: ['workHost'],
   ...shared,
@@ -103,8 +110,10 @@ export const leasesReplace = defineAction({
       .data,
   run: async (asked, context) => {
     const beganAt = new Date().toISOString()
-    if (await lacksLeases(asked, context)) return { ...noneReplaced, beganAt }
-    const made = (await edit(asked, context, shortSeconds)) ?? (await edit(asked, context, longSeconds))
+    const known = await knownTo(asked, context)
+    if (known.length === 0 && (await lacksLeases(asked, context))) return { ...noneReplaced, beganAt }
+    const made =
+      (await edit(asked, context, known, shortSeconds)) ?? (await edit(asked, context, known, longSeconds))
     if (!made) throw new ActionError('Leases expired while they were being replaced. Try again.')
     if (made.revision === 0) return { ...made, beganAt }
     const { signal } = context
@@ -128,6 +137,11 @@ export const leasesReplace = defineAction({
   },
 })
 
+export const knownTo = async (
+  { cluster, patroni }: Pick<Input, 'cluster' | 'patroni'>,
+  context: ActionContext,
+) => patroni ?? findKnownServers({ context, cluster: clusterNamed(context.inventory, cluster) })
+
 const file = 'snapshot.db'
 const noteOn = (host: string, context: ActionContext) =>
   `${editedDirectory(context.host(host), context)}.sent`
@@ -136,14 +150,20 @@ const noteOn = (host: string, context: ActionContext) =>
 export const [shortSeconds, longSeconds] = [60, 3600]
 
 /** Returns undefined if a new lease expired before the data was saved. */
-function edit(asked: Input, context: ActionContext, leastSeconds: number): Promise<Replaced | undefined> {
+function edit(
+  asked: Input,
+  context: ActionContext,
+  known: KnownServers,
+  leastSeconds: number,
+): Promise<Replaced | undefined> {
   const cluster = clusterNamed(context.inventory, asked.cluster)
   const result = `${editedDirectory(context.host(asked.host), context)}/${file}`
   context.progress({ text: 'starting a temporary etcd' })
   return withScratchEtcd(context, { ...asked, cluster, result }, async (scratch) => {
-    const data = await readData(scratch, context, asked.revision)
+    const data = await readData(scratch, context, asked.revision, known)
     const isEmpty = data.leases.length + data.leased.length + data.patroni.length === 0
-    if (isEmpty || asked.hosts.length === 0) return { ...noneReplaced, census: data.census }
+    if (isEmpty || asked.hosts.length === 0)
+      return { ...noneReplaced, census: data.census, unplaced: data.unplaced }
     const replaced = await replaceIn(scratch, context, data, leastSeconds)
     context.progress({ text: 'saving the snapshot' })
     return replaced && (await scratch.save()).revision <= replaced.revision ? replaced : undefined
@@ -154,13 +174,14 @@ export async function readData(
   { endpoint, startedMs }: ScratchEtcd,
   context: ActionContext,
   revision: number,
+  known: KnownServers,
 ) {
   context.progress({ text: 'finding the leased keys' })
   // etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
   const [keyspace, first] = [endpoint.keyspace(context.signal), Math.max(1, revision)]
   // etcdutl reports the last stored revision, which is too low if a compaction has removed a final deletion.
   const isCompacted = (await failureOf(keyspace.get(Buffer.from([0]), first)))?.code === 'compacted'
-  return readLeasedData(keyspace, isCompacted ? (await keyspace.now()).revision : first, startedMs)
+  return readLeasedData(keyspace, isCompacted ? (await keyspace.now()).revision : first, startedMs, known)
 }
 
 /** A database that has grown by more than this is defragmented, so that it still fits its quota. */
@@ -194,6 +215,7 @@ export async function replaceIn(
   return {
     ...noneReplaced,
     census: data.census,
+    unplaced: data.unplaced,
     leases: replaced.leases,
     revision,
     addedKeys: keys - data.keys,
@@ -214,12 +236,13 @@ export const survivorLeases = defineAction({
   run: async (asked, context) => {
     const beganAt = new Date().toISOString()
     const { cluster, layout } = etcdHost(asked, context)
+    const known = await knownTo(asked, context)
     return withScratchEtcd(context, { cluster, host: asked.host, path: layout.dataDir }, async (scratch) => {
       const { revision } = await scratch.endpoint.readThroughQuorum({ signal: context.signal })
       const replaced = await replaceIn(
         scratch,
         context,
-        await readData(scratch, context, revision),
+        await readData(scratch, context, revision, known),
         shortSeconds,
       )
       if (!replaced) throw new ActionError('Leases expired while they were being replaced. Try again.')
