@@ -4,14 +4,16 @@ import type { RemoteCommand } from '../host/ssh/remote-host.ts'
 import { readReturned, returnsInput } from '../common/redact/returned.ts'
 import { requireSecret } from '../common/redact/secret-value.ts'
 import type { CustomCommand } from './command.ts'
-import { argvOf, stopOnErrorDoc } from '../../dsl/compile/script-errors.ts'
+import { stopOnErrorDoc } from '../../dsl/program/script.ts'
+import type { ActionContext } from '../engine/action/action.ts'
+import { type CommandLine, commandLineOf } from './script-command.ts'
 
 const line = z.union([
   z
     .string()
     .min(1)
     .meta({ literal: 'Pass the value in env and read it in the script as "$NAME".' })
-    .describe('A shell script, run with sh'),
+    .describe('A shell script, run with sh, or with bash if its #! line says so'),
   z.array(z.string()).min(1).describe('A program and its arguments'),
 ])
 
@@ -63,9 +65,17 @@ const commandSchema = z.strictObject(commandInput)
 export type CommandInput = z.output<typeof commandSchema>
 
 /** Prepares a command to run, resolving its secrets. */
-export async function prepareCommand(asked: CommandInput): Promise<CustomCommand> {
+export async function prepareCommand(asked: CommandInput, context: ActionContext): Promise<CustomCommand> {
   const { host, exitCodes = {}, returns } = asked
-  return { host, exitCodes, command: await withVariables(asked), read: (text) => readReturned(returns, text) }
+  const commandLine = commandLineOf(asked, context)
+  const command = await withVariables(commandLine, asked)
+  return {
+    host,
+    exitCodes,
+    command,
+    stopsEarly: commandLine.stopsEarly,
+    read: (text) => readReturned(returns, text),
+  }
 }
 
 /** Resolves secret references to pairs of name and value. `what` precedes the name in error messages. */
@@ -77,24 +87,18 @@ export const readSecrets = (references: Readonly<Record<string, string>>, what: 
   )
 
 /** Passes the environment through stdin, because process arguments are visible to every user on the host. */
-export async function withVariables({
-  run,
-  stopOnError,
-  env = {},
-  secrets = {},
-  stdin = '',
-}: Pick<CommandInput, 'stopOnError' | 'env' | 'secrets' | 'stdin'> & {
-  readonly run: string | readonly string[]
-}): Promise<RemoteCommand> {
-  const argv = argvOf(run, stopOnError)
+export async function withVariables(
+  { argv, shown }: CommandLine,
+  { env = {}, secrets = {}, stdin = '' }: Pick<CommandInput, 'env' | 'secrets' | 'stdin'>,
+): Promise<RemoteCommand> {
   const received = await readSecrets(secrets, 'secret')
   const variables = [...Object.entries(env), ...received]
-  if (variables.length === 0) return { argv, stdin }
+  if (variables.length === 0) return { argv, stdin, ...(shown !== argv && { shown }) }
   const words = Buffer.from(
     variables.map(([name, value]) => `export ${name}=${shellCommand([value])}\n`).join(''),
   )
   return {
-    shown: argv,
+    shown,
     received,
     argv: ['sh', '-c', withEnvironment, 'quorate', `${words.length}`, ...argv],
     stdin: `${words.toString()}${stdin}`,

@@ -5,6 +5,7 @@ import { jobKey } from '../engine/action/job-key.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import { JobFailed } from '../host/ssh/job.ts'
 import type { RemoteCommand, Exited } from '../host/ssh/remote-host.ts'
+import { killedBySigpipe, stopAdvice } from './script-command.ts'
 import { withoutSecrets, withRedaction } from '../common/redact/leaving.ts'
 import { redactedEnd, secrets } from '../common/redact/secrets.ts'
 
@@ -14,6 +15,8 @@ export interface CustomCommand {
   readonly command: RemoteCommand
   /** The meaning of each exit code. By default, 0 means `done` and any other code means `failed`. */
   readonly exitCodes: Readonly<Record<string, 'done' | 'failed' | 'refused'>>
+  /** See `CommandLine`. */
+  readonly stopsEarly?: true | undefined
   /** Parses the output. Throws `WrongResult`. */
   readonly read: (output: string) => Json
 }
@@ -34,7 +37,9 @@ export async function runIfCheckPasses(
   context: ActionContext,
 ): Promise<Result | undefined> {
   const ended = await look(asked, context)
-  return ended.code === 0 ? resultOf(asked, ended) : undefined
+  // A check that was cut off says nothing about whether the change is needed.
+  const isCutOff = asked.stopsEarly && ended.code === killedBySigpipe
+  return ended.code === 0 || isCutOff ? resultOf(asked, ended) : undefined
 }
 
 const look = ({ host, command }: CustomCommand, context: ActionContext): Promise<Exited> =>
@@ -74,14 +79,15 @@ function limitsOf(timeoutMs: number): readonly string[] {
 export const resultOf = (asked: CustomCommand, ended: Exited): Promise<Result> =>
   withRedaction(async () => judgeEnd(asked, ended), secrets.including(asked.command.received))
 
-function judgeEnd({ host, exitCodes, read }: CustomCommand, ended: Exited): Result {
+function judgeEnd(asked: CustomCommand, ended: Exited): Result {
+  const { host, exitCodes, read, stopsEarly } = asked
   const { code, stdout } = ended
   const meaning = exitCodes[String(code)] ?? (code === 0 ? 'done' : 'failed')
   if (meaning === 'done') return { exitCode: code, returned: returnedBy(host, read, stdout) }
   const message = `The command on ${host} exited with code ${code}.${saidBy(ended)}`
   throw meaning === 'refused'
     ? new RefusedError(message, { precondition: 'other-side-agrees' })
-    : new ActionError(message)
+    : new ActionError(stopsEarly ? `${message.trimEnd()}\n${stopAdvice(code)}` : message)
 }
 
 const saidBy = ({ stdout, stderr }: Exited): string => {

@@ -12,6 +12,7 @@ import { parsedJson } from '../common/redact/returned.ts'
 import { resolveSecret } from '../common/redact/secret-value.ts'
 import { type CustomCommand, parseResult, resultOf, runChanging, runReading } from './command.ts'
 import { withVariables } from './command-input.ts'
+import { commandLineOf } from './script-command.ts'
 import { inventoryVariables } from './inventory-variables.ts'
 
 /** Builds a catalogue action from a custom action defined in a file. */
@@ -20,6 +21,7 @@ export function actionFrom(own: CustomAction): Action {
     ...own.spec,
     example: {},
     ofUser: true,
+    ...(own.spec.effect === 'change' && own.harm === undefined && { mayDisrupt: true }),
     names: namesIn(own),
     prepare: (raw) => prepared(own, inputsOf(own, asJson(raw))),
   }
@@ -81,17 +83,20 @@ async function perform(own: CustomAction, inputs: Values, context: ActionContext
       conformed(result, spec.output),
     )
   }
-  const command = await commandFrom(own, inputs, inventoryVariables(context, inputs))
+  const command = await commandFrom(own, inputs, context)
   if (on === 'host') return (await (reads ? runReading : runChanging)(command, context)).returned
   const program = { ...command.command, reads, directory: dirname(own.file) }
   return (await resultOf(command, await context.program(program))).returned
 }
 
 async function commandFrom(
-  { on, run, secrets, spec }: CustomAction,
+  own: CustomAction,
   inputs: Values,
-  ofInventory: Readonly<Record<string, string>>,
+  context: ActionContext,
 ): Promise<CustomCommand> {
+  const { on, secrets, spec } = own
+  const ofInventory = inventoryVariables(context, inputs)
+  const commandLine = commandLineOf(own, context)
   const known = await Promise.all(
     secrets.map(async (name) => {
       const reference = asText(inputs[name] ?? '')
@@ -99,14 +104,14 @@ async function commandFrom(
     }),
   )
   const given = { ...inputs, ...Object.fromEntries(known) }
-  const command = await withVariables({
-    run,
+  const command = await withVariables(commandLine, {
     env: { ...ofInventory, ...variablesFor(given) },
     stdin: JSON.stringify(given),
   })
   return {
     host: on === 'host' ? asText(inputs['host'] ?? '') : 'the worker machine',
     exitCodes: {},
+    stopsEarly: commandLine.stopsEarly,
     command: { ...command, received: known },
     read: (output) => (hasOutputs(spec) ? conformed(parsedJson(output), spec.output) : {}),
   }

@@ -9,6 +9,7 @@ import { commandInput } from './command-input.ts'
 import { fileDifference } from './file-difference.ts'
 import { fileWritable, ownerExists, validatorExists } from './file-preconditions.ts'
 import { keptDirectory, longestFile, readFileState, stepMark } from './file-state.ts'
+import { commandLineOf } from './script-command.ts'
 import { otherSideAgrees } from './preconditions.ts'
 import { ActionError } from '../common/failure.ts'
 
@@ -29,6 +30,7 @@ export const fileWrite = defineAction({
   title: 'write a file',
   doc: 'Writes text to a file on a host, unless the file is already in the desired state. The file is replaced atomically. If the file is itself a mount point, as in a container, it is overwritten in place instead. The original is saved under `files/` in the work directory of the host, for file.restore. A plan shows the diff, but hides the existing lines if the file is not world-readable. The content is stored in the audit log, so it must not contain secrets.',
   effect: 'change',
+  mayDisrupt: true,
   needs: ['host'],
   unattended: true,
   subject: ['host', 'path'],
@@ -58,6 +60,7 @@ export const fileWrite = defineAction({
       .describe(
         'A command that validates the content before the file is replaced, such as [nginx, -t, -c]. The command receives the path of a temporary file as its last argument. In a script, the path is "$1"',
       ),
+    stopOnError: commandInput.stopOnError,
   }),
   output,
   oneChange: true,
@@ -73,13 +76,18 @@ export const fileWrite = defineAction({
     const { host, path, content, mode = '', owner = '', validate = [] } = asked
     const { file } = await readFileState(asked, context)
     if (file === 'other') throw new ActionError(`${path} on ${host} is not a regular file.`)
-    const check = typeof validate === 'string' ? ['sh', '-c', validate, 'validate'] : validate
+    const { argv: check, stopsEarly } = commandLineOf(
+      { run: validate, stopOnError: asked.stopOnError },
+      context,
+      ['validate'],
+    )
     const words = [path, keptDirectory(asked, context), stepMark(context), mode, owner, ...check]
-    return changeFile(context, host, {
+    const command = {
       argv: ['sh', '-c', writeScript, 'write', ...words],
       stdin: content,
       edits: { path, difference: fileDifference(file === 'none' ? undefined : file, asked) },
-    })
+    }
+    return changeFile(context, host, command, stopsEarly)
   },
 })
 
@@ -88,6 +96,7 @@ export const fileRestore = defineAction({
   title: 'restore a file',
   doc: 'Undoes file.write. Restores the content, mode and owner that the file had before this run first wrote it, or removes the file if the run created it. Does nothing if the run has not written the file. The replaced file is saved under `files/` in the work directory of the host.',
   effect: 'change',
+  mayDisrupt: true,
   needs: ['host'],
   unattended: true,
   subject: ['host', 'path'],
@@ -113,8 +122,9 @@ async function changeFile(
   context: ActionContext,
   host: string,
   command: RemoteCommand,
+  stopsEarly?: true,
 ): Promise<z.output<typeof output>> {
-  await runChanging({ host, command, exitCodes: {}, read: () => null }, context)
+  await runChanging({ host, command, stopsEarly, exitCodes: {}, read: () => null }, context)
   await forgetJob(context.host(host), jobKey(context))
   return { changed: true }
 }

@@ -82,6 +82,40 @@ test.each<[name: string, input: object, error: string, message: RegExp]>([
   await expect(read(input)).rejects.toMatchObject({ name, message: expect.stringMatching(message) })
 })
 
+const stops = /code 1\.[^]*stopped at a failed command.*stopOnError: false.*CHANGELOG/
+
+test.each<[name: string, run: string | string[]]>([
+  ['a line', 'false\necho on'],
+  ['a pipeline', 'false | cat\necho on'],
+  ['a substitution', 'x=$(false; echo a | cat)\necho on'],
+  ['a script for bash', '#!/usr/bin/env bash\n[[ a == a ]]\nx=$(false | cat; :)\necho on'],
+  ['a list for sh', ['sh', '-c', 'false | cat; echo on']],
+])('a script stops at a failure in %s, unless it or its run says otherwise', async (_name, run) => {
+  await expect(read({ run })).rejects.toThrow(stops)
+  await expect(change({ run, env: { A: 'a' } })).rejects.toThrow(stops)
+  expect(await read({ run, stopOnError: false })).toMatchObject({ returned: 'on' })
+  const ofOpenRun = { ...contextFor(), lenientScripts: true }
+  expect(await hostRunRead.prepare({ host: 'a', run }).run(ofOpenRun as never)).toMatchObject({
+    returned: 'on',
+  })
+})
+
+test.each<[run: string | string[], returned: string]>([
+  ['false | cat || true\necho on', 'on'],
+  ['set +e\nfalse | cat\necho on', 'on'],
+  ['set +o pipefail\nfalse | cat\necho on', 'on'],
+  ['seq 1000000 | head -n 1\necho on', '1\non'],
+  ['if seq 1000000 | grep -q 1; then echo on; fi', 'on'],
+  [['sh', '-ec', 'echo "$0 $1" | cat', 'a', 'b c'], 'a b c'],
+])('%j runs to its end', async (run, returned) => {
+  expect(await read({ run })).toEqual({ exitCode: 0, returned })
+})
+
+test('a pipeline does not change how the shell reads a script', async () => {
+  const run = String.raw`echo -n {a,b} 'c\td' "$0"`
+  expect(await read({ run: `${run} | cat` })).toEqual(await read({ run }))
+})
+
 test('an exit code can mean that the command is done', async () => {
   expect(await read({ run: 'exit 2', exitCodes: { 2: 'done' } })).toEqual({ exitCode: 2, returned: '' })
   expect(await change({ run: 'echo a; exit 2', exitCodes: { 2: 'done' } })).toEqual({
@@ -111,5 +145,7 @@ test('a change is skipped if its effect is already there', async () => {
     hostRunChange.prepare({ host: 'a', run: ['touch', file], unless }).probe?.(context as never)
   expect(await prepared('echo there')).toEqual({ exitCode: 0, returned: 'there' })
   expect(await prepared('exit 1')).toBeUndefined()
+  expect(await prepared('false; echo there')).toBeUndefined()
+  await expect(prepared('seq 1000000 | sed 1q')).rejects.toThrow(/code 141[^]*set \+o pipefail/)
   expect(existsSync(file)).toBe(false)
 })

@@ -26,9 +26,11 @@ const changing = {
   timeoutMs: 600_000,
   preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
   probe: async ({ unless: run, ...asked }: ChangeInput, context: ActionContext) =>
-    run === undefined ? undefined : runIfCheckPasses(await prepareCommand({ ...asked, run }), context),
+    run === undefined
+      ? undefined
+      : runIfCheckPasses(await prepareCommand({ ...asked, run }, context), context),
   run: async (asked: ChangeInput, context: ActionContext) =>
-    runChanging(await prepareCommand(asked), context),
+    runChanging(await prepareCommand(asked, context), context),
 } as const
 
 export const hostRunRead = defineAction({
@@ -42,14 +44,15 @@ export const hostRunRead = defineAction({
   output,
   typedByStep: true,
   example: { host: 'host-1', run: ['uptime', '-p'] },
-  run: async (asked, context) => runReading(await prepareCommand(asked), context),
+  run: async (asked, context) => runReading(await prepareCommand(asked, context), context),
 })
 
 export const hostRunChange = defineAction({
   name: 'host.run.change',
   title: 'run a command',
-  doc: 'Runs a custom command that changes a host without taking a member out of service. The command runs only once, even if the connection or the worker fails during the step. It is killed shortly before the step times out. A plan shows the command but does not run it.',
+  doc: 'Runs a custom command that changes a host without taking a member out of service. If the member on that host stops serving anyway, the run pauses before it changes another host. The command runs only once, even if the connection or the worker fails during the step. It is killed shortly before the step times out. A plan shows the command but does not run it.',
   effect: 'change',
+  mayDisrupt: true,
   needs: ['host'],
   unattended: true,
   subject: ['host'],

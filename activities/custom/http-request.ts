@@ -76,6 +76,7 @@ export const httpRequestChange = defineAction({
   title: 'make a change through an HTTP API',
   doc: 'Sends a state-changing HTTP request from the worker. The request is sent only once, and redirects are not followed. If there is no response, or the response does not show whether the change was applied, the run waits for a decision. A plan shows the request but does not send it. QUORATE_HTTP restricts the allowed addresses.',
   effect: 'change',
+  mayDisrupt: true,
   needs: [],
   unattended: true,
   subject: ['url'],

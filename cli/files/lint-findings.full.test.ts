@@ -23,13 +23,12 @@ const action =
 const badPattern = runbook('wait: 1s', "{ tag: { type: string, default: a, pattern: '(?!b).' } }")
 
 test.each([
-  [script('apt-get upgrade\necho done'), 'SCRIPT_ERRORS'],
-  [script('a; b'), 'SCRIPT_ERRORS'],
-  [script('a; b', ', stopOnError: false'), ''],
-  [script('# first\nset -eu\na\nb'), ''],
-  [script('a "x; y" \\\n  z &&\n  b # and; more\n'), ''],
-  [action, 'SCRIPT_ERRORS'],
-  [`${action}stopOnError: true`, ''],
+  [script('apt-get upgrade\necho done'), ''],
+  [script('ls | head\ndump | gzip'), 'PIPELINE'],
+  [script('ls | head\ndump | gzip', ', stopOnError: false'), ''],
+  [script('#!/usr/bin/env python3\nprint(1)'), 'WRONG_VALUE'],
+  [action, ''],
+  [action.replace('a; b', '"#!/usr/bin/perl\\nprint 1"'), 'WRONG_VALUE'],
   [badPattern, 'PATTERN'],
   ['roles: { lead: [“ada”] }', 'REWRITTEN'],
   ['roles: { lead: [ada grace] }', 'LITERAL'],

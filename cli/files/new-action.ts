@@ -27,7 +27,6 @@ outputs:
 
 # A shell script receives each input as a variable. Every program also receives all inputs as JSON on standard input,
 # and must print its outputs as JSON.
-stopOnError: true
 run: |
   disk=$(df -P -- "$INPUT_PATH")
   echo "$disk" | awk 'NR == 2 { print "{\\"percent\\": " int($5) "}" }'

@@ -60,7 +60,6 @@ outputs: # also "leader" (boolean) and "version", if the system has them
   finding: { description: A code under "findings" in the kind. Can be empty }
 
 # A unit can be active without serving requests, so add a check of the service itself here.
-stopOnError: true
 run: |
   state=$(systemctl show --value --property ActiveState ${name}.service)
   case $state in
@@ -85,7 +84,6 @@ outputs:
   why: { description: Why the member cannot be taken down }
 
 # The guard already counts healthy members. Add other checks here. For example, verify that the data is replicated.
-stopOnError: true
 run: |
   echo '{"spare": true, "why": ""}'
 `

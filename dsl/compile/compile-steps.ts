@@ -10,7 +10,8 @@ import { forEachBody, repeatBody } from './compile-loop.ts'
 import { assertBody, groupBody, setBody, notifyBody } from './compile-plain.ts'
 import { compileDuration, waitBody } from './compile-wait.ts'
 import { complain, type BlockContext, type Compiler, type TypeScope } from './compiler.ts'
-import { warnOfOnFailure, warnOfScript } from './no-effect.ts'
+import { warnOfOnFailure } from './no-effect.ts'
+import { checkScripts } from './script-problems.ts'
 import { warnOfRejection } from './rejections.ts'
 import { parseDuration } from '../util/duration.ts'
 import type { Step } from '../program/program.ts'
@@ -107,7 +108,7 @@ function compileStep(context: CompileContext, read: ReadStep): CompiledSteps {
   }
   const step = body.fields && withAdvance(context, { ...common, ...body.fields })
   if (step !== undefined) warnOfRejection(context, step)
-  if (step !== undefined) warnOfScript(context, node, step)
+  if (step !== undefined) checkScripts(context, node, step)
   return { steps: step ? [step] : [], scope: scopeAfter(context, body.scope, read.kind), changes }
 }
 

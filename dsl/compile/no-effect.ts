@@ -4,8 +4,6 @@ import { type Type, notNull } from '../expression/types.ts'
 import { own } from '../util/json.ts'
 import type { Range } from '../yaml/source.ts'
 import { entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
-import { scriptWarnings } from './script-errors.ts'
-import type { Step } from '../program/program.ts'
 
 /** Warnings about constructs that are valid but do not do what the author expects. */
 
@@ -18,12 +16,6 @@ export function warnOfOnFailure({ compiler }: ScopeContext, node: YamlNode, kind
     'This "onFailure" does not apply to the nested steps, only to errors in the "if" or list of this step.'
   const hint = 'Set it on the nested steps or their phase, or use "rescue".'
   warn(compiler, entry.keyRange, { code: 'NO_EFFECT', message, hint })
-}
-
-export function warnOfScript({ compiler }: ScopeContext, node: YamlNode, step: Step): void {
-  if (step.kind !== 'uses' && step.kind !== 'gate') return
-  if ((step.kind === 'uses' ? step.uses : step.gate).startsWith('host.run.') && !('stopOnError' in step.with))
-    compiler.shared.warnings.push(...scriptWarnings(compiler.source, entryOf(node, 'with')?.value))
 }
 
 export function warnOfHas(context: ScopeContext, source: string, range: Range): void {

@@ -2,12 +2,13 @@ import { z } from 'zod'
 import type { ActionSpec, JsonSchema } from '../program/action-spec.ts'
 import { conformed, schemaOfReturns, WrongResult } from '../program/returned.ts'
 import { parseDuration } from '../util/duration.ts'
-import { mapValues, type Json } from '../util/json.ts'
+import { defined, mapValues, type Json } from '../util/json.ts'
 import { readShaped } from '../yaml/check-shape.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import { problemAt, sortProblems } from '../yaml/source.ts'
 import { nodeAt, type Path } from '../yaml/yaml-node.ts'
-import { argvOf, scriptWarnings, stopOnErrorDoc } from './script-errors.ts'
+import { stopOnErrorDoc } from '../program/script.ts'
+import { scriptProblems } from './script-problems.ts'
 
 /** A custom action, defined in a file together with the program that implements it. */
 export interface CustomAction {
@@ -17,6 +18,7 @@ export interface CustomAction {
   readonly on: OwnActionSource['on']
   /** A program with its arguments, or a script for sh. Empty for an activity. */
   readonly run: string | readonly string[]
+  readonly stopOnError?: boolean
   /** Inputs whose values are secret references. The program receives the resolved secret. */
   readonly secrets: readonly string[]
   readonly harm?: 'outage' | 'data-loss'
@@ -98,13 +100,13 @@ export function readCustomAction(file: string, text: string): Checked<CustomActi
   const shaped = readShaped(file, text, ownActionSchema, 'an action')
   if (!shaped.ok) return shaped
   const { source, root } = shaped
-  const problems: Problem[] = []
+  const { errors, warnings } = scriptProblems(source, root, 'run')
+  const problems: Problem[] = [...errors]
   const complain = (path: Path, message: string): void => {
     problems.push(problemAt(source, nodeAt(root, path).range, { code: 'WRONG_VALUE', message }))
   }
   const action = actionFrom(file, shaped.value, complain)
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
-  const warnings = shaped.value.stopOnError === undefined ? scriptWarnings(source, root) : []
   return { ok: true, value: action, ...(warnings.length > 0 && { warnings }) }
 }
 
@@ -138,8 +140,8 @@ function actionFrom(file: string, asked: OwnActionSource, complain: Complain): C
   return {
     file,
     on,
-    run: asked.stopOnError === true ? argvOf(run ?? [], true) : (run ?? []),
-    ...(harm && { harm }),
+    run: run ?? [],
+    ...defined({ stopOnError: asked.stopOnError, harm }),
     secrets: Object.keys(inputs).filter((key) => inputs[key]?.secret === true),
     spec: {
       name,

@@ -20,5 +20,6 @@ export type RefusalCode =
   | 'rejected'
   | 'expired'
   | 'too-large'
+  | 'member-stopped'
   | 'not-admitted'
   | 'cancelled'

@@ -32,8 +32,8 @@ export const codes = {
     'Warning: the setting or expression does not have the effect that it appears to have. `onFailure` on a group or loop does not apply to the steps inside it, and `has` is true for a field that is null.',
   REJECTION:
     'Warning: neither `rescue` nor `onFailure: continue` applies when a user rejects an `approve` or `manual` step. For optional steps, use `ask` with `type: boolean` and check its `answer` in their `if`. For optional manual work, use `skippable: true`.',
-  SCRIPT_ERRORS:
-    'Warning: a script with multiple commands continues after one of them fails. The step can then succeed even though the work was not done. Set `stopOnError: true` or `false` next to `run`.',
+  PIPELINE:
+    'Warning: `| head`, `| grep -q` and `yes |` cut off the command that writes to the pipe. In a script that has one of them, only the last command of each pipeline can therefore stop the script. Use `| sed -n 1p` and `| grep … >/dev/null`, which read all of their input.',
   LITERAL:
     'Warning: the value is compared literally, but it looks like a list of names or a regular expression. Separate list items with commas. In the `match` of an alert rule, only `*` is special; write one rule for each alternative.',
   NO_UNIT:

@@ -22,6 +22,7 @@ import {
   type Started,
   startRun,
   startWorld,
+  whileWriting,
   type World,
 } from '../support/world.ts'
 import type { NewEvent } from '../../audit/record/event.ts'
@@ -132,6 +133,18 @@ steps:
   - approve: { message: Go on? }
   - uses: host.run.change
     with: { host: h1, run: ['true'] }`,
+  undeclared: runbook(
+    'undeclared',
+    `  - forEach: [h1, h2, h3]
+    as: host
+    steps:
+      - uses: host.run.change
+        with:
+          host: \${{ host }}
+          env: { MARK: '\${{ inputs.other }}' }
+          run: etcd-stop; until test -e "$MARK"; do sleep 0.1; done
+        onFailure: continue`,
+  ),
   'stop-lost': runbook('stop-lost', `  - ${stop('h1')}`, 'quorum: lost'),
   'stop-other': runbook(
     'stop-other',
@@ -289,6 +302,28 @@ describe('a runbook', () => {
     expect(stops[1]?.note).toMatch(
       /etcd-2 on h2 was not taken out of service: all other members must be healthy, but etcd-1/,
     )
+  })
+
+  test('that stops all members without saying so stops only one, although its worker dies', async () => {
+    const mark = join(own, 'go-on')
+    const { lost } = await whileWriting(world, async (writer) => {
+      const run = await begin('undeclared', { other: mark })
+      await until('a member to stop', async () => (await countLive()) === 2)
+      await world.worker.kill()
+      writeFileSync(mark, '')
+      await world.worker.start()
+      const { failure } = await waitingOf(run)
+      expect(failure.code).toBe('member-stopped')
+      expect(failure.message).toMatch(/^etcd-1 on h1 stopped serving after "h1: run a command/)
+      expect((await run.status()).down).toMatchObject([
+        { cluster: 'demo', member: 'etcd-1', state: 'stopped' },
+        { cluster: 'site', member: 's1', state: 'unknown' },
+      ])
+      const written = writer.figures().acknowledged
+      await until('more writes', () => writer.figures().acknowledged > written)
+      await abort(run)
+    })
+    expect([lost, await countLive()]).toEqual([[], 2])
   })
 
   test('that stops members with own commands and actions stops only one', async () => {

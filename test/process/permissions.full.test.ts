@@ -257,6 +257,7 @@ describe('a client with write access and no permission', () => {
       ],
       ['quorate.cluster', demo],
       ['quorate.commands', { run, message: '' }],
+      ['quorate.members', { run, changed: [], next: ['h1'], delayMs: 0, patienceMs: 0 }],
       ['quorate.marks', { op: 'put', clusters: ['demo'], memo }],
       ['quorate.probe', { run, ...demo, probe: true }],
       ['quorate.watch', { run, ...demo, probe: false }],

@@ -330,7 +330,7 @@ steps:
   )
   const planned = await planRun(world.connection, { runbook: 'own', inputs: {}, by: 'test' })
   expect(renderPlan(planned, { columns: 300, colour: false }).join('\n')).toMatch(
-    /sh -c '\(the text below\)'\n +set -e\n +echo second line\n[^]*own\.yaml:6: YAML reads 3\.10 as 3\.1/,
+    /sh -e -c '\(the text below\)'\n +set -e\n +echo second line\n[^]*own\.yaml:6: YAML reads 3\.10 as 3\.1/,
   )
   const { code, out, err } = await quorate('run', 'own')
   expect(err).toContain('YAML reads 3.10 as 3.1')

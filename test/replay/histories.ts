@@ -54,6 +54,27 @@ export const stories: readonly Story[] = [
     },
   },
   {
+    name: 'member-stopped',
+    async play(world, name) {
+      const steps = [parallel('both', [uses('a', 'do', { host: 'h1' }), uses('b', 'do', { host: 'h2' })])]
+      world.offer(program(name, steps, { cluster }), { cluster: name }, { watch: { actions: { do: 'custom' } } })
+      let stopped: unknown
+      world.on('do', (request) => {
+        stopped ??= request.with['host']
+        return {}
+      })
+      world.on('quorate.members', (request) => {
+        const members = ['h1', 'h2'].map((host) => ({ cluster: name, member: host, host, serves: host === stopped ? 'no' : 'yes', inspection: 'look' }))
+        return { members, exposed: members.filter(({ host }) => 'next' in request && String(request.next) === host) }
+      })
+      const handle = await world.start(name, { id: name, input: {}, memo: { by: 'ada' } })
+      await untilWaiting(handle)
+      await handle.executeUpdate('skip', { args: [{ by: 'ada' }] })
+      await handle.result()
+      return handle.workflowId
+    },
+  },
+  {
     name: 'announced',
     async play(world, name) {
       const announces = { events: ['waiting', 'reminder', 'answered', 'failed'], remindAfterMs: 300 } as const

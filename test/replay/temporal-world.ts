@@ -182,6 +182,7 @@ export async function startTemporalWorld(
         'quorate.notify': (request: NotifyRequest) => notifyChannels(request, () => Promise.resolve(channels)),
         'quorate.decision': () => ({}),
         'quorate.ticket': () => undefined,
+        'quorate.commands': () => '',
         'quorate.opening': async (request: OpeningRequest) => findOpening(request),
         'quorate.cluster': () => cluster.now(),
         'quorate.durations': (): Durations => ({ runs: 1, byStep: { '': 1000, a: 10 } }),
@@ -242,7 +243,7 @@ export async function startTemporalWorld(
 }
 
 /** The names of all actions that programs of these tests may use. */
-export const actionNames = ['quorate.fleet', 'look', 'look.more', 'do', 'do.more', 'undo', 'undo.more', 'cross']
+export const actionNames = ['quorate.fleet', 'quorate.members', 'look', 'look.more', 'do', 'do.more', 'undo', 'undo.more', 'cross']
 
 export async function serverOf(kind: 'devServer' | 'timeSkipping'): Promise<TestWorkflowEnvironment> {
   const finder = createBinaryFinder()

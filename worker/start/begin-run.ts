@@ -24,6 +24,7 @@ import { targetOf, targetOfRun } from '../../dsl/policy/permit.ts'
 import { clusterOf } from '../../audit/record/from-run.ts'
 import { checkStart } from './check-start.ts'
 import { readPlanPin, requireSameLock } from './plan-pin.ts'
+import { watchSpecOf } from './watch-spec.ts'
 import { loadFleet } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
 import { recordBeginning, recordPlan } from '../record/put-on-record.ts'
@@ -50,6 +51,7 @@ export async function beginRun(request: LoadRequest, parts: WorkerParts): Promis
     reach: reachOf({ ...begun, ...checked }, inventory),
     ...probe,
     ...servicesOf(loaded, inventory, catalogue),
+    ...watchSpecOf({ ...begun, ...checked }, inventory, catalogue),
     ...(Object.values(loaded.program.actions).some((one) => one.recovery === 'survey') && { recovers: true }),
     ...(planId !== undefined && { plan: await readPlanPin(parts.client, planId, loaded) }),
   }
@@ -157,6 +159,7 @@ export async function withContext(
     longLoops: true,
     expressionSteps: limits.steps,
     marks: true,
+    strictScripts: true,
     taskTimeoutMs: workflowTaskTimeout,
     announces: await announcing(parts, run.id),
     ui,

@@ -1,10 +1,12 @@
 import { Context } from '@temporalio/activity'
 import { ApplicationFailure } from '@temporalio/common'
-import type { Action, Progress } from '../../activities/engine/action/action.ts'
+import type { Action, ActionContext, Progress } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
 import { type Attempt, awaitAdmission, executeAction } from '../../activities/engine/execute/execute.ts'
 import { InputError, refusalFields } from '../../activities/common/failure.ts'
+import { observeMembers } from '../../activities/engine/execute/observe-members.ts'
+import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { monitorCluster } from './monitor.ts'
 import type { Availability } from '../../views/availability.ts'
 import { previewAction } from '../../activities/engine/execute/preview.ts'
@@ -28,6 +30,7 @@ import type {
   ActionRequest,
   CommandsRequest,
   ElsewhereRequest,
+  MembersRequest,
   MonitorRequest,
   NoticeResult,
 } from '../../workflows/contract/ports.ts'
@@ -136,6 +139,7 @@ function gatedActivities(options: ActivityOptions) {
         ),
     ),
     'quorate.preflight': (request: PreflightRequest) => withRedaction(() => checkAhead(request, options)),
+    'quorate.members': (request: MembersRequest) => withRedaction(() => observe(request, options)),
     'quorate.commands': gated(
       ({ run }: CommandsRequest) => gate.commands(run),
       (request) => withHeartbeat((signal) => checkCommands(request, options, signal)),
@@ -155,14 +159,26 @@ function gated<Input, Output>(
   return (input: Input) => withRedaction(() => check(input).then(() => work(input)))
 }
 
-/** Runs the preflight. After an outage of the audit log, all of its checks are repeated. */
-function checkAhead(request: PreflightRequest, options: ActivityOptions) {
+const checkAhead = (request: PreflightRequest, options: ActivityOptions) =>
+  repeatedAfterOutage(auditWaitOfActivity(), (signal) =>
+    options.gate.preflight(request).then(() => preflight(request, options, signal)),
+  )
+
+/** Observes members for an admitted run. A custom change can reach any host, so they can belong to any cluster. */
+const observe = (request: MembersRequest, options: ActivityOptions) =>
+  repeatedAfterOutage(request.optional ? 0 : auditWaitOfActivity(), async (signal) => {
+    const { environment, gate } = options
+    await gate.clusters([], request.run.key)
+    const reading = await createReadingContext(environment, { run: request.run }, signal)
+    const callExternalActivity: ActionContext['callExternalActivity'] = (call) =>
+      runExternalActivity(options, call, signal)
+    return observeMembers(environment, { ...reading, callExternalActivity }, request)
+  })
+
+/** Runs checks, and repeats all of them after an outage of the audit log. */
+function repeatedAfterOutage<Result>(waitMs: number, check: (signal: AbortSignal) => Promise<Result>) {
   return withHeartbeat((signal, onProgress) =>
-    outlastOutage(() => options.gate.preflight(request).then(() => preflight(request, options, signal)), {
-      waitMs: auditWaitOfActivity(),
-      signal,
-      onProgress,
-    }).catch((error: unknown) => {
+    outlastOutage(() => check(signal), { waitMs, signal, onProgress }).catch((error: unknown) => {
       signal.throwIfAborted()
       throw outageIn(error) ? ApplicationFailure.nonRetryable(messageOf(error), 'ActionError') : error
     }),
@@ -211,6 +227,7 @@ function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {
     id: `${runId}.${context.info.activityId}`,
     number: attemptNumber(context.info),
     ...(request.timeoutMs !== undefined && { timeoutMs: request.timeoutMs }),
+    ...(!request.strictScripts && { lenientScripts: true }),
     signal: withExplainedReason(context.cancellationSignal),
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
     recordWaitMs: auditWaitOfActivity(),

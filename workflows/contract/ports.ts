@@ -10,6 +10,8 @@ import type { Harm, HarmKind } from '../../dsl/program/harm.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
+import type { DownMember } from '../../dsl/inventory/down-members.ts'
+import type { Observed, ObserveRequest, WatchSpec, WatchState } from '../../dsl/inventory/watched-members.ts'
 import type { Program } from '../../dsl/program/program.ts'
 
 /**
@@ -27,6 +29,8 @@ export interface Ports {
   readonly breathe?: (() => Promise<void> | undefined) | undefined
   /** Missing without a policy, and in runs that predate structured approvals. */
   readonly policy?: PolicyPorts | undefined
+  /** Missing if the run cannot make a custom change to a cluster, and in runs of 0.4.0 and earlier. */
+  readonly watch?: WatchPorts | undefined
   /** Performs an action, or polls it as a gate. Throws `StepFailure` if it does not succeed. */
   call(call: ActionCall): Promise<Json>
   /** Sends a notification. Never throws. The result lists the channels that accepted it. */
@@ -69,6 +73,17 @@ export interface Ports {
    * lazily. `allSteps` is never collapsed.
    */
   report(view: RunView, allSteps: () => readonly StepView[]): void
+}
+
+/** What a run needs to notice a member that a custom change has stopped. */
+export interface WatchPorts {
+  /** The ID of the run. */
+  readonly run: string
+  readonly spec: WatchSpec
+  /** Throws `StepFailure` if there is no observation at all. */
+  observe(request: ObserveRequest, summary: string, ignoresCancel: boolean): Promise<Observed>
+  /** Publishes the watched members that are down. */
+  show(down: readonly DownMember[]): void
 }
 
 /** A policy's requirements for the approvals of a run. */
@@ -166,6 +181,8 @@ export interface ActionRequest extends Partial<Omit<ActionCall, 'action'>> {
   readonly step: string
   readonly with: Values
   readonly undo: boolean
+  /** As in `LoadedRun`. */
+  readonly strictScripts?: true
 }
 
 export interface RunIdentity {
@@ -360,7 +377,7 @@ export interface RunView {
   readonly waiting?: Waiting
   /** The overrides that were used so far, oldest first. */
   readonly overrides?: readonly OverrideUsed[]
-  /** Set when the run finishes: one message for each `always` step that failed, up to 10. */
+  /** Set when the run finishes: members that it left down, and `always` steps that failed. Up to 10 of each. */
   readonly warnings?: readonly string[]
 }
 
@@ -385,6 +402,7 @@ export interface RunState {
   readonly accepted?: readonly string[]
   /** The time at which the preconditions of all changes were met. Set to `over` once the first change has started. */
   readonly preflight?: number | 'over'
+  readonly watch?: WatchState
 }
 
 /** A step that is refused before a run changes anything. */
@@ -426,6 +444,11 @@ export interface MonitorRequest {
   readonly probe: boolean
   /** The measurements from the run's earlier executions. */
   readonly before?: Availability
+}
+
+/** Input of the `quorate.members` activity. */
+export interface MembersRequest extends ObserveRequest {
+  readonly run: RunIdentity
 }
 
 /** Input of the `quorate.commands` activity. */

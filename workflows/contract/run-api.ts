@@ -26,6 +26,7 @@ import type {
 } from './ports.ts'
 import type { Announcing } from './notices.ts'
 import type { Fingerprint, Reach, RunBasis } from './plan.ts'
+import type { WatchSpec } from '../../dsl/inventory/watched-members.ts'
 import type { DownMember, Services } from '../../dsl/inventory/down-members.ts'
 import type { Person } from '../../dsl/policy/person.ts'
 
@@ -386,12 +387,16 @@ export interface LoadedRun extends RunBasis {
   readonly expressionSteps?: number
   /** True if the run writes lock leases to its locked clusters' hosts. Missing in runs that predate `quorate.marks`. */
   readonly marks?: true
+  /** True if scripts stop at their first failed command by default. Missing in runs of 0.4.0 and earlier. */
+  readonly strictScripts?: true
   /** The workers' time limit for a workflow task. Missing in older runs. */
   readonly taskTimeoutMs?: number
   /** True if the program may recover a cluster. Missing in runs that predate `quorate.recovery`. */
   readonly recovers?: true
   /** Set if the run changes a cluster. Older runs lack it, and treat every disruption alike. */
   readonly services?: Services
+  /** Set if the run might make a custom change to a cluster. Missing in runs of 0.4.0 and earlier. */
+  readonly watch?: WatchSpec
   /** Missing in runs that predate automatic notifications. */
   readonly announces?: Announcing
   /** The `PlanPin` for `LoadRequest.planId`. */

@@ -159,7 +159,14 @@ async function giveUpOn(one: Cluster): Promise<never> {
 async function checkHealth(session: RunSession, { health }: FleetLoaded, cluster: string): Promise<void> {
   const check = (gate: GateCall): Promise<Json> => {
     const step = `health/${cluster}`
-    const request: ActionRequest = { run: session.identity, step, with: { cluster }, gate, undo: false }
+    const request: ActionRequest = {
+      run: session.identity,
+      step,
+      with: { cluster },
+      gate,
+      undo: false,
+      strictScripts: true,
+    }
     return scheduleActivity<Json>(health.action, [request], {
       summary: `${cluster}: check health`,
       startToCloseTimeout: gate.timeoutMs + auditWaitMs + graceMs,

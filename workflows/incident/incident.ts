@@ -202,7 +202,7 @@ export class Incident {
     const input = action === 'cluster.inspect' ? { cluster } : { cluster, hash: false }
     try {
       const output = await this.board.step('diagnosis', summary, (step) => {
-        const request: ActionRequest = { run, step, summary, with: input, undo: false }
+        const request: ActionRequest = { run, step, summary, with: input, undo: false, strictScripts: true }
         return scheduleActivity(action, [request], {
           summary,
           startToCloseTimeout: '6m',

@@ -119,6 +119,18 @@ export class BranchCoordinator {
     }
   }
 
+  /** Waits for `until`, and then until the branch can go on. Meanwhile, other branches can ask their questions. */
+  async idle(branch: Branch, at: StepAt, until: () => Promise<void>): Promise<void> {
+    const waited = this.#run.ports.inTurn?.(until) ?? until()
+    branch.stack.setHalfDone(this.#halfDone(at))
+    this.#active--
+    this.#proceed()
+    await waited
+    this.#active++
+    branch.stack.setHalfDone(undefined)
+    await this.beforeStep(branch, at)
+  }
+
   /**
    * Runs `work` while all other branches wait, for example to ask for a decision. The branches resume once all
    * questions are answered. If `staysOpen` returns true for the result, the question stays open and the same step calls

@@ -7,8 +7,9 @@ import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
 import { type Backward, RollbackWithdrawn } from './backward.ts'
 import { type Branch, BranchCoordinator } from './branch-coordinator.ts'
 import { renderText } from './summary.ts'
-import { CallRestarted, RescueNeeded, StepFailure } from './failure.ts'
-import { isWithin, type StepAt, type StepContext } from './step-context.ts'
+import { CallRestarted, failureOf, RescueNeeded, StepFailure } from './failure.ts'
+import { memberStopped } from './stopped-members.ts'
+import { contextOf, isWithin, type StepAt, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { checkPreconditions, isPreflightDue } from './preflight.ts'
 import {
@@ -21,6 +22,7 @@ import {
   type Run,
   type SharedQuestion,
   skippedBy,
+  type Watch,
 } from './run.ts'
 import { fewNames } from './loop-limits.ts'
 import { EndOfRun } from './run-end.ts'
@@ -71,6 +73,25 @@ export class Forward implements Direction {
   beforeStep(step: Step, context: StepContext): Promise<void> {
     if (this.#inBranch) return this.#inBranch.coordinator.beforeStep(this.#inBranch.branch, { step, context })
     return this.#run.ports.boundary(this.#run.memory.state, 'step')
+  }
+
+  async idle(at: StepAt, until: () => Promise<void>): Promise<void> {
+    await this.#inBranch?.coordinator.idle(this.#inBranch.branch, at, until)
+  }
+
+  /** Waits for a decision while a member has stopped serving after the run's last changes. */
+  async requireServing(watch: Watch, root: StepContext): Promise<void> {
+    const context = contextOf(lastCheck, root)
+    // An earlier execution may have begun a rollback from here.
+    for (let failure = this.openFailure(context.path); ; failure = undefined) {
+      try {
+        if (!failure) return await watch.requireServing()
+      } catch (error) {
+        if (!(error instanceof StepFailure)) throw error
+        failure = failureOf(error, context.path, watch.summary)
+      }
+      await this.handleFailure(lastCheck, context, failure)
+    }
   }
 
   preflight(step: Step): Promise<void> | undefined {
@@ -135,6 +156,9 @@ export class Forward implements Direction {
     if (this.#inBranch) this.#run.report(this.phase)
     const rescuer = this.#run.memory.leftFor(context.path)?.[0]
     if (rescuer !== undefined) return this.#leaveForRescue(failed, rescuer)
+    const { watch, memory } = this.#run
+    if (watch && failure.code === memberStopped && !memory.rollback)
+      return this.#askAboutMembers(failed, watch)
     const saidNo = this.#saidNo
     this.#saidNo = false
     if (!this.#run.memory.rollback && !this.#decided && !saidNo) {
@@ -142,6 +166,18 @@ export class Forward implements Direction {
       if (context.rescuer !== undefined) return this.#leaveForRescue(failed, context.rescuer)
     }
     return this.#whileOthersWait(failed, () => this.#handleUnrescued(failed))
+  }
+
+  /** Asks about members that an earlier step has stopped. Neither `rescue` nor `onFailure` can bypass this. */
+  #askAboutMembers(at: FailedStep, watch: Watch): Promise<'retry' | 'continue'> {
+    const failed = { ...at, failure: { ...at.failure, summary: watch.summary } }
+    const { decisions } = watch
+    return this.#whileOthersWait(failed, async () => {
+      // One decision applies to all branches that were held back.
+      if (watch.decisions > decisions) return 'retry'
+      watch.decisions++
+      return this.#askAboutFailure(failed)
+    })
   }
 
   always(ending: boolean): Direction {
@@ -284,6 +320,10 @@ export class Forward implements Direction {
   }
 
   async #carryOut(decision: Decision, failed: FailedStep): Promise<'retry' | 'continue'> {
+    if (decision.kind === 'skip' && failed.failure.code === memberStopped) {
+      this.#run.watch?.accept()
+      return 'retry'
+    }
     if (decision.kind === 'skip') return passOver(this.#run, this, failed, 'skipped', skippedBy(decision))
     if (decision.kind === 'abort')
       throw new EndOfRun({ kind: 'aborted', failure: failed.failure, decision, tally: this.tally() })
@@ -313,7 +353,9 @@ export class Forward implements Direction {
     const rollback = this.#whyNoRollback(failed)
     const withheld = {
       ...(failsAgain(failed.step) && call === undefined ? { retry: whyNoRetry } : {}),
-      ...(failed.step.skippable ? {} : { skip: 'the runbook does not allow this step to be skipped' }),
+      ...(failed.step.skippable || failed.failure.code === memberStopped
+        ? {}
+        : { skip: 'the runbook does not allow this step to be skipped' }),
       ...(rollback !== undefined && { rollback }),
     }
     const anew = call === undefined ? undefined : this.#run.outline.summary(call)
@@ -398,6 +440,16 @@ export class Forward implements Direction {
       tally: this.tally(),
     })
   }
+}
+
+/** Stands for the check of the members after the last step. A step's `id` cannot contain a dash. */
+const lastCheck: Step = {
+  kind: 'set',
+  key: 'members-serving',
+  set: {},
+  at: { line: 1, column: 1 },
+  onFailure: 'pause',
+  skippable: false,
 }
 
 /** A rescue step without its own `onFailure` inherits it from the rescued step. */

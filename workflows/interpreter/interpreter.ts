@@ -6,6 +6,7 @@ import { isLeftOut } from './callee.ts'
 import { failureOf, refused, RunCancelled } from './failure.ts'
 import { Forward } from './forward.ts'
 import { tooLongAtStart } from './loop-limits.ts'
+import { MemberWatch } from './member-watch.ts'
 import { Memory, nothingYet } from './memory.ts'
 import { Outline } from './outline.ts'
 import { rootContext, type StepContext } from './step-context.ts'
@@ -47,8 +48,11 @@ export async function interpret(
   }
   const locked = clusterOf(program, root.scope.values())
   const run: Run = { program, ports, memory, outline, locked, override, report }
+  const watch = ports.watch && new MemberWatch(run, ports.watch)
+  run.watch = watch
   let end = await endOf(run, root)
   if (run.early?.isOpen) await run.early.withdraw()
+  if (watch && end.kind !== 'done') await watch.observeAtEnd(end.kind === 'rolledBack')
   if (end.kind === 'failed' || end.kind === 'rolledBack') {
     const checking = ports.checkCommands?.(end.failure.message)
     if (checking) end = withCaveat(end, await checking)
@@ -57,7 +61,7 @@ export async function interpret(
   const warnings = memory.failedAlways
     .slice(0, 10)
     .map(({ summary, message }) => `Cleanup step "${summary}" failed: ${shortened(message, 500)}`)
-  report(end.kind, undefined, warnings)
+  report(end.kind, undefined, [...(watch?.warnings.slice(0, 10) ?? []), ...warnings])
   return end
 }
 
@@ -78,6 +82,7 @@ async function endOf(run: Run, root: StepContext): Promise<RunEnd> {
   }
   try {
     await new Walker(run, forward).walk(run.program.steps, root)
+    if (run.watch) await forward.requireServing(run.watch, root)
     return endWithOutputs(run.program, root.scope, forward)
   } catch (error) {
     if (error instanceof RunCancelled) return { kind: 'cancelled', tally: forward.tally() }

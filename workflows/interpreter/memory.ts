@@ -45,6 +45,7 @@ export class Memory {
   /** The codes of the consequences that approvers have accepted. */
   accepted: readonly string[]
   preflight: RunState['preflight']
+  watch: RunState['watch']
 
   constructor(state: RunState) {
     this.#results = new Map(Object.entries(state.results))
@@ -58,6 +59,7 @@ export class Memory {
     this.approved = state.approved ?? []
     this.accepted = state.accepted ?? []
     this.preflight = state.preflight
+    this.watch = state.watch
     this.#index()
   }
 
@@ -73,6 +75,7 @@ export class Memory {
       ...(this.approved.length === 0 ? {} : { approved: this.approved }),
       ...(this.accepted.length === 0 ? {} : { accepted: this.accepted }),
       ...(this.preflight !== undefined && { preflight: this.preflight }),
+      ...(this.watch && { watch: this.watch }),
     }
     if (!this.rollback) return forward
     return { ...forward, rollback: { ...this.rollback, undone: Object.fromEntries(this.#undone) } }

@@ -42,7 +42,13 @@ export class Performer {
     switch (step.kind) {
       case 'uses': {
         const retry = step.retry ?? this.#action(step.uses).retry
-        const output = this.#call(step, context, this.#callOf(step, step.uses, context, summary), retry)
+        const call = this.#callOf(step, step.uses, context, summary)
+        const run = this.#run
+        const act = () => this.#call(step, context, call, retry)
+        const output =
+          run.watch && isEffect(run.program, step)
+            ? run.watch.around({ run, direction: this.#direction, step, context, call }, act)
+            : act()
         return step.failsOnProblems ? withoutProblems(step, context, await output) : output
       }
       case 'gate':

@@ -1,6 +1,8 @@
 import { escaped } from './escaped.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import type { Memory } from './memory.ts'
+import type { Json } from '../../dsl/util/json.ts'
+import type { BranchTurns } from './branch-turns.ts'
 import type { Outline } from './outline.ts'
 import type { StepAt, StepContext } from './step-context.ts'
 import type {
@@ -27,7 +29,23 @@ export interface Run {
   readonly override: OverrideRequest | undefined
   /** The latest early question, until its answer has been applied. */
   early?: { readonly isOpen: boolean; readonly waiting: Waiting; withdraw(): Promise<void> } | undefined
+  watch?: Watch | undefined
   report(phase: RunPhase, waiting?: Waiting): void
+}
+
+/** Notices members that stop serving after a custom change. */
+export interface Watch {
+  readonly turns: BranchTurns
+  /** The number of times that an operator has decided about stopped members. */
+  decisions: number
+  /** Names the check that has failed. */
+  readonly summary: string
+  /** Makes a change. Throws `StepFailure` instead if an earlier one has stopped a member elsewhere. */
+  around(at: CallAt, change: () => Promise<Json>): Promise<Json>
+  /** Checks the members after the last step. Throws `StepFailure` if one has stopped. */
+  requireServing(): Promise<void>
+  /** Lets the run go on without the members that have stopped. */
+  accept(): void
 }
 
 /** The concurrent branches of one step, each with its own `Direction`. */
@@ -64,6 +82,8 @@ export interface Direction {
   collectAnswer?(at: StepAt): Promise<void> | undefined
   /** Creates concurrent branches for a step. If this method is absent, branches run sequentially. */
   fork?(path: string, count: number): Fork
+  /** Waits for another branch, and lets that branch ask questions meanwhile. Then acts like `beforeStep`. */
+  idle?(at: StepAt, until: () => Promise<void>): Promise<void>
   /** Records that a step's nested steps are starting. */
   entered?(step: Step, context: StepContext): void
   /** Records that a step finished, in this execution or a previous one. */

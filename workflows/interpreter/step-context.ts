@@ -121,6 +121,9 @@ export function iterations<Context extends StepContext>(
 export const isWithin = (path: string, outer: string): boolean =>
   path === outer || path.startsWith(`${outer}/`) || path.startsWith(`${outer}[`)
 
+/** Returns the key of the step at `path`: `move/stop` for `move[etcd-1]/stop`. */
+export const keyOfPath = (path: string): string => path.replaceAll(/\[[^\]]*\]/g, '')
+
 const join = (path: string, name: string): string => (path === '' ? name : `${path}/${name}`)
 
 const below = (key: string, child: string): string =>

@@ -327,7 +327,9 @@ export class Walker {
         if (!body) return undefined
         if (abandoned && mayLeaveOut && !(reached ??= this.#run.memory.reached()).has(body.context.path))
           return undefined
-        return new Walker(this.#run, direction).#bodyUnlessOver(step, context, body)
+        const start = () => new Walker(this.#run, direction).#bodyUnlessOver(step, context, body)
+        const { watch } = this.#run
+        return watch ? watch.turns.during({ path: body.context.path, steps: body.steps }, start) : start()
       })
     }
     for (const body of this.#inOrder(step, context, bodies)) {

@@ -8,6 +8,7 @@ import {
 } from '@temporalio/workflow'
 import { type DownMember, downMembersIn } from '../../dsl/inventory/down-members.ts'
 import { type ClusterStatus, membersIn } from '../../dsl/inventory/member-status.ts'
+import { isSameMember } from '../../dsl/inventory/watched-members.ts'
 import { type Json, own, recordOf } from '../../dsl/util/json.ts'
 import { auditOutageCode } from '../../dsl/util/outage.ts'
 import type { ActionCall, RunIdentity } from '../contract/ports.ts'
@@ -36,6 +37,8 @@ export class RunMembers {
   readonly #onChange: () => void
   #tracker: DownTracker | undefined
   readonly #ofChildren = new Map<string, readonly DownMember[]>()
+  /** The members that have stopped after a custom change. */
+  #stopped: readonly DownMember[] = []
   #published = '[]'
 
   constructor(owner: Owner, onChange: () => void) {
@@ -44,15 +47,28 @@ export class RunMembers {
   }
 
   get down(): readonly DownMember[] {
-    return [...(this.#tracker?.down ?? []), ...[...this.#ofChildren.values()].flat()]
+    const declared = this.declared.filter((one) => !this.#stopped.some((other) => isSameMember(one, other)))
+    return [...declared, ...this.#stopped, ...[...this.#ofChildren.values()].flat()]
+  }
+
+  /** The members that steps with a declared effect have left down. The run's state has the others. */
+  get declared(): readonly DownMember[] {
+    return this.#tracker?.down ?? []
+  }
+
+  showStopped(stopped: readonly DownMember[]): void {
+    this.#stopped = stopped
+    this.#publish()
   }
 
   /** Starts tracking a loaded run. `down` comes from its previous execution. */
   restore(down: readonly DownMember[] = []): void {
     const { loaded, identity } = this.#owner
+    // The memo may still list members from the previous execution.
+    if (loaded?.watch) this.#published = JSON.stringify(downMembersIn(workflowInfo().memo?.['down']))
     if (identity.cluster === undefined) return
     this.#tracker = new DownTracker(identity.cluster, loaded?.services?.members ?? {}, down)
-    this.#published = JSON.stringify(down)
+    if (!loaded?.watch) this.#published = JSON.stringify(down)
   }
 
   /** Notes that a call is starting. Returns the functions to call when it ends. */
@@ -68,6 +84,10 @@ export class RunMembers {
       this.sight = sight ?? this.sight
       if (sight && (call.with['cluster'] ?? identity.cluster) === identity.cluster)
         this.#tracker?.saw(sight.members, sinceMs)
+      const isBack = ({ member, host, changedMs }: DownMember) =>
+        changedMs <= sinceMs &&
+        sight?.members.some((one) => one.healthy && one.name === member && one.host === host)
+      this.#stopped = this.#stopped.filter((one) => !isBack(one))
       this.#publish()
     }
     return {

@@ -218,7 +218,7 @@ function handOverOf(
       ...carried,
       state,
       ...(measured && { measured }),
-      ...((carried.down ?? session.down.length > 0) && { down: session.down }),
+      ...((carried.down ?? session.members.declared.length > 0) && { down: session.members.declared }),
       journal: session.journal.carried(),
     })
   const continued = makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })

@@ -30,6 +30,7 @@ import type {
   Waiting,
 } from '../contract/ports.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
+import { runObservation } from './observe-activity.ts'
 import { pacer } from './pace.ts'
 import { policyPorts } from './policy-ports.ts'
 import { runCommandCheck, runPreflight } from './preflight-activity.ts'
@@ -53,6 +54,7 @@ export class TemporalPorts implements Ports {
   readonly breathe: Ports['breathe']
   readonly unlimited: Ports['unlimited']
   readonly policy: Ports['policy']
+  readonly watch: Ports['watch']
   readonly #session: RunSession
   readonly #loaded: LoadedRun
   readonly #handOver: HandOver
@@ -81,6 +83,16 @@ export class TemporalPorts implements Ports {
     this.policy = policy && {
       ...policy,
       approveInAdvance: (step, approval) => this.#counted(() => policy.approveInAdvance(step, approval)),
+    }
+    this.watch = loaded.watch && {
+      run: session.identity.id,
+      spec: loaded.watch,
+      observe: (request, summary, ignoresCancel) => {
+        const observe = () =>
+          runObservation({ ...request, run: session.identity }, summary, loaded.heartbeatTimeoutMs)
+        return this.#counted(() => (ignoresCancel ? observe() : interruptible(session, observe)))
+      },
+      show: (down) => session.members.showStopped(down),
     }
     const pace = loaded.longLoops && pacer()
     this.breathe = () => {
@@ -122,7 +134,11 @@ export class TemporalPorts implements Ports {
   async #call(call: ActionCall): Promise<Json> {
     const isRead = this.#loaded.program.actions[call.action]?.effect === 'read'
     const schedule = (): Promise<Json> =>
-      scheduleActivity(call.action, [requestOf(this.#session.identity, call)], this.#activity(call, isRead))
+      scheduleActivity(
+        call.action,
+        [requestOf(this.#session.identity, call, this.#loaded)],
+        this.#activity(call, isRead),
+      )
     const tracked = this.#session.members.track(call)
     try {
       const output = await (isRead && call.ignoresCancel !== true
@@ -255,9 +271,13 @@ export class TemporalPorts implements Ports {
 }
 
 /** Builds the input for an action's activity. */
-export function requestOf(run: RunIdentity, call: ActionCall): ActionRequest {
+export function requestOf(
+  run: RunIdentity,
+  call: ActionCall,
+  { strictScripts }: Pick<LoadedRun, 'strictScripts'> = { strictScripts: true },
+): ActionRequest {
   const { action: _action, ...request } = call
-  return { run, ...request }
+  return { run, ...request, ...(strictScripts && { strictScripts }) }
 }
 
 const noRoom =

@@ -46,6 +46,8 @@ export interface ActionContext extends SystemClients {
   readonly quorum: 'kept' | 'lost'
   /** Guards that an operator has overridden for this call only. */
   readonly overrides?: readonly Override[]
+  /** Set in a run that 0.4.0 or earlier started. Its scripts go on after a failed command, unless they say otherwise. */
+  readonly lenientScripts?: true
   /** The timeout of this attempt. */
   readonly timeoutMs: number
   readonly inventory: Inventory
@@ -149,6 +151,8 @@ export interface Action extends ActionSpec {
   readonly service?: ServiceChange
   /** Set for a custom action, which a user defined in a file. */
   readonly ofUser?: true
+  /** Set for a change whose content the user supplies. The run checks that it has not stopped a member. */
+  readonly mayDisrupt?: true
   /** Validates an input. Throws an `InputError` that lists every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
   /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */
@@ -288,10 +292,10 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
   definition: Definition<In, Out>,
 ): Action {
   const { name, title, doc, effect, needs, subject, example, input, output, preconditions = [] } = definition
-  const { service, complete, typedByStep, names, unattended, establishes, recovery } = definition
+  const { service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt } = definition
   return Object.freeze({
     ...{ name, title, doc, effect, needs, subject, example },
-    ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery }),
+    ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt }),
     input: z.toJSONSchema(input, { io: 'input' }) as JsonSchema,
     output: z.toJSONSchema(output) as JsonSchema,
     timeoutMs: definition.timeoutMs ?? 60_000,

@@ -61,6 +61,7 @@ export interface Attempt extends HeldLocks {
   /** Returns true if the run was cancelled. Missing if cancellation does not stop this step. */
   readonly isCancelRequested?: () => Promise<boolean>
   readonly tryPlan?: TryPlan
+  readonly lenientScripts?: true
   /** Runs an activity on external workers. */
   readonly callExternalActivity?: (call: ExternalActivityCall, signal: AbortSignal) => Promise<Json>
 }
@@ -341,6 +342,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
       throw new InputError('External activities require Temporal.')
     },
     isRepeated: repeated,
+    ...(attempt.lenientScripts && { lenientScripts: true }),
     ...(attempt.tryPlan && { tryPlan: attempt.tryPlan }),
     http: async (asked) => {
       if (!asked.reads) recorder.touch()

@@ -69,7 +69,6 @@ steps:
         with:
           env:
             NODE: ${{ steps.new.self }}
-          stopOnError: true
           run: |
             rabbitmq-queues shrink "$NODE" --errors-only
             rabbitmqctl stop_app

@@ -14,10 +14,9 @@ inputs:
 # With SENTINEL FAILOVER alone, the old primary would acknowledge writes that are then lost.
 # https://redis.io/docs/latest/commands/client-pause/
 # https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#sentinel-commands
-stopOnError: true
 run: |
   export REDISCLI_AUTH="$INPUT_PASSWORD"
-  ask() { timeout 5 redis-cli -h "$INVENTORY_HOST_ADDRESS" -p "$@" | tr -d '\r'; }
+  ask() { timeout 5 redis-cli -h "$INVENTORY_HOST_ADDRESS" -p "$@" | tr -d '\r' || true; } # Callers check the reply.
   redis() { ask "${INVENTORY_HOST_VAR_REDIS_PORT:-6379}" "$@"; }
   name=${INVENTORY_CLUSTER_VAR_SENTINEL_NAME:-mymaster}
   sentinel() { ask "${INVENTORY_HOST_VAR_SENTINEL_PORT:-26379}" sentinel "$1" "$name"; }
@@ -28,12 +27,12 @@ run: |
     until "$2"; do [ "$(date +%s)" -lt $end ] || fail "$3"; sleep 0.1; done
   }
 
-  case $(redis role | head -n 1) in
+  case $(redis role | sed -n 1p) in
     slave) exit 0 ;;
     master) ;;
     *) fail "Could not determine whether this server is the primary." ;;
   esac
-  has_candidate() { sentinel replicas | sed -n '/^flags$/{n;p;}' | grep -qx slave; }
+  has_candidate() { sentinel replicas | sed -n '/^flags$/{n;p;}' | grep -x slave >/dev/null; }
   within 30 has_candidate "Sentinel has no replica to promote."
   former=$(sentinel get-master-addr-by-name)
   [ -n "$former" ] || fail "Sentinel did not report a primary."

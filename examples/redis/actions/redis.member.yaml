@@ -17,10 +17,9 @@ outputs:
   finding: { description: The code of the problem if the kind has a remedy for it }
   version: { description: The Redis version }
 # Field reference: https://redis.io/docs/latest/commands/info/
-stopOnError: true
 run: |
   export REDISCLI_AUTH="$INPUT_PASSWORD" LC_ALL=C
-  ask() { timeout 4 redis-cli -h "$INVENTORY_HOST_ADDRESS" -p "$@" 2>&1 | tr -d '\r'; }
+  ask() { timeout 4 redis-cli -h "$INVENTORY_HOST_ADDRESS" -p "$@" 2>&1 | tr -d '\r' || true; } # An error is a reply.
   port=${INVENTORY_HOST_VAR_REDIS_PORT:-6379} name=${INVENTORY_CLUSTER_VAR_SENTINEL_NAME:-mymaster}
   info=$(ask "$port" info)
   field() { printf '%s\n' "$info" | sed -n "s/^$1://p"; }
@@ -42,7 +41,7 @@ run: |
     why="it is not replicating from the primary that its Sentinel reports"
   fi
   if [ $down = true ] && [ "$(sentinel flags)" = master ] &&
-    [ "$(timeout 3 redis-cli -h "$(sentinel ip)" -p "$(sentinel port)" role 2>&1 | head -n 1)" = master ]; then
+    [ "$(timeout 3 redis-cli -h "$(sentinel ip)" -p "$(sentinel port)" role 2>&1 | sed -n 1p)" = master ]; then
     finding=replica-stopped
   fi
   [ -n "$why" ] || healthy=true

@@ -8,6 +8,5 @@ timeout: 10m
 inputs:
   cluster: { description: The cluster }
   host: { description: The server's host }
-stopOnError: true
 run: |
   sh -ec "${INVENTORY_CLUSTER_VAR_RESTART:-systemctl restart redis-server.service}"

@@ -13,7 +13,6 @@ outputs:
   spare: { type: boolean, description: Clients can write without the server }
   why: { description: Why the server cannot be stopped }
 # min-replicas-to-write: https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
-stopOnError: true
 run: |
   export REDISCLI_AUTH="$INPUT_PASSWORD"
   sentinel() {
@@ -22,10 +21,11 @@ run: |
   }
   refuse() { printf '{"spare":false,"why":"%s."}\n' "$1"; exit 0; }
 
-  sentinel ckquorum | grep -q '^OK' || refuse "its Sentinel did not confirm that the Sentinels have quorum"
+  sentinel ckquorum | grep '^OK' >/dev/null || refuse "its Sentinel did not confirm that the Sentinels have quorum"
   set -- $(sentinel get-master-addr-by-name)
-  needed=$(timeout 3 redis-cli -h "$1" -p "$2" config get min-replicas-to-write | sed -n 2p)
-  good=$(timeout 3 redis-cli -h "$1" -p "$2" info replication | tr -d '\r' | sed -n 's/^min_slaves_good_slaves://p')
+  needed=$(timeout 3 redis-cli -h "$1" -p "$2" config get min-replicas-to-write | sed -n 2p) || true
+  good=$(timeout 3 redis-cli -h "$1" -p "$2" info replication | tr -d '\r' | sed -n 's/^min_slaves_good_slaves://p') ||
+    true
   [ -n "$needed" ] || refuse "the primary did not report how many replicas it needs"
   [ "$needed" = 0 ] || [ "${good:-0}" -gt "$needed" ] ||
     refuse "the primary would reject writes because min-replicas-to-write is $needed"
