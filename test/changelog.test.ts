@@ -1,12 +1,22 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { SOURCES } from '../cli/setup.mjs'
 
 const root = join(__dirname, '..')
 
 test('every upgrade step that a message names is a heading of the changelog', () => {
-  const named = [...SOURCES, 'runbooks']
+  const named = [
+    'activities',
+    'audit',
+    'cli',
+    'client',
+    'console',
+    'dsl',
+    'runbooks',
+    'views',
+    'worker',
+    'workflows',
+  ]
     .flatMap((top) =>
       readdirSync(join(root, top), { recursive: true, encoding: 'utf8' }).map((name) =>
         join(root, top, name),

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decoded } from '../../activities/common/text-file.ts'
@@ -238,19 +238,22 @@ describe('lint', () => {
     expect(await quorate(['lint', join(parts, 'a.yaml')], inUse)).toMatchObject({ code: 2 })
   })
 
-  test('warns of a duration without a unit, and is content', async () => {
+  test('warns of a duration without a unit, and refuses one below a second', async () => {
     const book = join(directory, 'waits', 'book.yaml')
     mkdirSync(join(directory, 'waits'))
     writeFileSync(
       book,
-      files['book.yaml'].replace('steps:', '  pause: { type: duration, default: 10 }\nsteps:'),
+      files['book.yaml'].replace('steps:', '  pause: { type: duration, default: 2000 }\nsteps:'),
     )
     const { code, out } = await quorate(['lint', book])
     expect(out).toMatch(
-      /:6:37 NO_UNIT\n.*This means 10ms.*\n[^]*Write 10ms, or 10s if you meant seconds\.\n.*is valid, with 1 warning\.$/,
+      /:6:37 NO_UNIT\n.*This means 2s.*\n[^]*Write 2s, or 2000s if you meant seconds\.\n.*is valid, with 1 warning\.$/,
     )
     expect(code).toBe(0)
     const json = await quorate(['lint', '--json', book])
     expect(JSON.parse(json.out)).toMatchObject({ problems: [], warnings: [{ code: 'NO_UNIT' }] })
+    writeFileSync(book, readFileSync(book, 'utf8').replace('default: 2000', 'default: 30'))
+    const refused = await quorate(['lint', '--json', book])
+    expect(JSON.parse(refused.out)).toMatchObject({ problems: [{ code: 'WRONG_VALUE' }] })
   })
 })

@@ -4,7 +4,7 @@ import type { CompiledTemplate } from './compile-template.ts'
 import {
   complain,
   inputType,
-  warnOfNumber,
+  checkUnit,
   type BlockContext,
   type CompiledFile,
   type Compiler,
@@ -65,7 +65,7 @@ function checkGiven(compiler: Compiler, given: CompiledTemplate, inputs: Compile
         ? unexpectedKey(name, Object.keys(inputs))
         : invalidInput(compiler, name, spec, entry)
     if (complaint !== undefined) complain(compiler, at ?? given.node.range, complaint)
-    else if (spec?.type === 'duration') warnOfNumber(compiler, entry.node)
+    else if (spec?.type === 'duration') checkUnit(compiler, entry.node)
   }
   for (const [name, spec] of Object.entries(inputs)) {
     if (!spec.required || entries.has(name)) continue

@@ -1,7 +1,7 @@
 import { patternProblem } from '../util/pattern.ts'
 import { checkShape } from '../yaml/check-shape.ts'
 import type { Code } from '../yaml/codes.ts'
-import { complain, warnOfNumber, type Compiler } from './compiler.ts'
+import { complain, checkUnit, type Compiler } from './compiler.ts'
 import { parseBytes, parseDuration } from '../util/duration.ts'
 import { checkValue } from '../program/inputs.ts'
 import type { InputSpec, InputType } from '../program/input-spec.ts'
@@ -52,7 +52,7 @@ export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource
   if (type === 'duration')
     for (const key of ['default', 'min', 'max']) {
       const duration = childOf(node, key)
-      if (duration !== undefined) warnOfNumber(compiler, duration)
+      if (duration !== undefined) checkUnit(compiler, duration)
     }
   const spec: InputSpec = {
     type,

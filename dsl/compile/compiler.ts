@@ -177,12 +177,18 @@ export function warn({ source, shared }: Compiler, range: Range, warning: Proble
   shared.warnings.push(problemAt(source, range, warning))
 }
 
-/** Warns about a duration without a unit, which is read as milliseconds. */
-export function warnOfNumber(compiler: Compiler, { range, ...node }: YamlNode): void {
+/** Reports a duration without a unit, which is read as milliseconds. Below a second, it was surely meant as seconds. */
+export function checkUnit(compiler: Compiler, { range, ...node }: YamlNode): void {
   if (node.kind !== 'scalar' || typeof node.value !== 'number' || node.value === 0) return
   const message = `This means ${durationText(node.value)}: a duration without a unit is read as milliseconds.`
   const hint = `Write ${durationText(node.value)}, or ${node.value}s if you meant seconds.`
-  warn(compiler, range, { code: 'NO_UNIT', message, hint })
+  if (node.value >= 1000) warn(compiler, range, { code: 'NO_UNIT', message, hint })
+  else
+    complain(compiler, range, {
+      code: 'WRONG_VALUE',
+      message,
+      hint: `${hint} See "Give short durations a unit" in CHANGELOG.md.`,
+    })
 }
 
 export const outputType = cached((action: ActionSpec): Type => typeOfSchema(action.output, action.name))

@@ -37,7 +37,7 @@ export const codes = {
   LITERAL:
     'Warning: the value is compared literally, but it looks like a list of names or a regular expression. Separate list items with commas. In the `match` of an alert rule, only `*` is special; write one rule for each alternative.',
   NO_UNIT:
-    'Warning: a duration is written as a plain number, which is interpreted as milliseconds. Add a unit, as in 10s or 10ms. Plain numbers are meant for programs that send JSON.',
+    'Warning: a duration is written as a plain number, which is interpreted as milliseconds. Add a unit, as in 10s or 10ms. Plain numbers are meant for programs that send JSON. One below 1000 is an error.',
   STEP_KIND:
     'A step must have exactly one of `uses`, `gate`, `assert`, `approve`, `ask`, `call`, `end`, `forEach`, `manual`, `notify`, `parallel`, `phase`, `repeat`, `set`, `steps`, `switch` or `wait`. Only `forEach` and `repeat` can also have `steps`.',
   STEP_KEY: 'The key exists but is not allowed on this kind of step or in this position.',

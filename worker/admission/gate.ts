@@ -127,9 +127,9 @@ export class Gate {
     )
   }
 
-  /** Checks the planning of suggested commands, whose runbooks and inputs the workflow chooses. */
-  async commands({ cluster = '', key }: RunIdentity): Promise<void> {
-    await this.clusters([cluster], key)
+  /** Like `clusters`, for an activity whose workflow chooses what it reads. Anyone can be an unsigned run's workflow. */
+  async unconfined(clusters: readonly string[], key: string): Promise<void> {
+    await this.clusters(clusters, key)
     this.#require((await this.#run())?.admitted?.unsigned !== 'routine', 'its run is not signed')
   }
 

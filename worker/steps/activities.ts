@@ -141,7 +141,7 @@ function gatedActivities(options: ActivityOptions) {
     'quorate.preflight': (request: PreflightRequest) => withRedaction(() => checkAhead(request, options)),
     'quorate.members': (request: MembersRequest) => withRedaction(() => observe(request, options)),
     'quorate.commands': gated(
-      ({ run }: CommandsRequest) => gate.commands(run),
+      ({ run }: CommandsRequest) => gate.unconfined([run.cluster ?? ''], run.key),
       (request) => withHeartbeat((signal) => checkCommands(request, options, signal)),
     ),
     'quorate.cluster': gated(
@@ -168,7 +168,7 @@ const checkAhead = (request: PreflightRequest, options: ActivityOptions) =>
 const observe = (request: MembersRequest, options: ActivityOptions) =>
   repeatedAfterOutage(request.optional ? 0 : auditWaitOfActivity(), async (signal) => {
     const { environment, gate } = options
-    await gate.clusters([], request.run.key)
+    await gate.unconfined([], request.run.key)
     const reading = await createReadingContext(environment, { run: request.run }, signal)
     const callExternalActivity: ActionContext['callExternalActivity'] = (call) =>
       runExternalActivity(options, call, signal)
