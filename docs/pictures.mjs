@@ -1,4 +1,5 @@
 // Makes the pictures of the manual: `npm run docs:pictures`. The browser tests take them, so they show what the product shows.
+import { execFileSync } from 'node:child_process'
 import { copyFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -40,4 +41,5 @@ if (failed > 0) {
 }
 for (const [picture, name] of Object.entries(pictures))
   copyFileSync(screenshot(name), join(root, 'docs/images', picture))
+execFileSync('optipng', ['-quiet', ...Object.keys(pictures)], { cwd: join(root, 'docs/images') })
 console.log(`Written: ${Object.keys(pictures).join(', ')}. Look at each before you commit it.`)

@@ -77,7 +77,7 @@ test('an unsigned start and an unsigned approval each wait for the command on th
   const run = await startRun(stranger, 'ask', { file: 'confirmed' }, { by: 'ada' })
   expect((await waitingOf(run)).approval?.request).toBe(true)
   const start = await commandOnPage(run)
-  expect(await asOther(...start)).toMatchObject({ code: 1, err: expect.stringContaining('CHANGELOG.md') })
+  expect(await asOther(...start)).toMatchObject({ code: 2, err: expect.stringContaining('CHANGELOG.md') })
   expect(await asOwner(...start)).toMatchObject({ code: 0 })
   await until('the question', async () => (await waitingOf(run)).ask === 2)
   expect(await statusOf(run)).toMatchObject({ signer: 'owner' })
@@ -87,7 +87,7 @@ test('an unsigned start and an unsigned approval each wait for the command on th
     expect.stringContaining('waits until'),
   )
   const decision = await commandOnPage(run)
-  expect((await asOther(...decision)).code).toBe(1)
+  expect((await asOther(...decision)).code).toBe(2)
   expect(isMade('confirmed')).toBe(false)
   expect(await asOwner(...decision)).toMatchObject({ code: 0 })
   await run.result()

@@ -572,9 +572,13 @@ test('another user of the machine cannot start a run through --local', async () 
   const other = await openConnection({ environment: { TEMPORAL_ADDRESS: up()?.address } })
   try {
     await until('the run', async () => (await listRuns(other, { open: true })).length > 0)
-    expect(await failureMessage(await startRun(other, 'etcd-inspect', demo))).toContain(
-      'Only the same user can start runs',
+    const request = await startRun(other, 'etcd-inspect', demo)
+    expect((await waitingOf(request)).approval?.request).toBe(true)
+    await expect(request.handle.executeUpdate('confirm', { args: [{ by: 'eve' }] })).rejects.toHaveProperty(
+      'cause.message',
+      expect.stringContaining('no valid signature'),
     )
+    await request.handle.terminate()
     expect(
       await quorateProcess(['run', 'etcd-inspect', '--cluster', 'demo', '--local'], laptop),
     ).toMatchObject({ code: 0 })

@@ -187,8 +187,8 @@ describe('a plan changes nothing, and', () => {
     expect(lines).toContain(
       '- \u2003▸ etcd-2: stop etcd on h2 (*disruptive, failure tolerance 0, 2 of 3 serving*)',
     )
-    // Commands would bury the steps, so they appear only in the result.
-    expect(currentDetails).not.toContain('sh -c')
+    // Scripts would bury the steps, so their text appears only in the result.
+    expect(currentDetails).not.toContain('$ sh -c')
     expect(JSON.stringify(made.steps)).toContain('"argv":["sh","-c"')
     expect(lines).toContainEqual(expect.stringMatching(/^- after “etcd-2 rejoins from h4/))
     expect(made.verdict).toEqual({ kind: 'ready' })
