@@ -1,6 +1,5 @@
 import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { EtcdBinaries } from './programs/binaries.ts'
 
 export type LabLayout = ReturnType<typeof labLayout>
 export type HostLayout = ReturnType<typeof hostLayout>
@@ -37,8 +36,12 @@ export function hostLayout(directory: string, host: string) {
   }
 }
 
+type Offered = Readonly<Record<'version' | 'etcd' | 'etcdctl', string>> & {
+  readonly etcdutl?: string | undefined
+}
+
 /** Populates the `binaries` directory next to an inventory, from which runs upload binaries to the hosts. */
-export function offerBinaries(directory: string, versions: readonly EtcdBinaries[]): void {
+export function offerBinaries(directory: string, versions: readonly Offered[]): void {
   for (const { version, ...programs } of versions) {
     const own = join(directory, 'binaries', version)
     rmSync(own, { recursive: true, force: true })

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { cacheDirectory } from '../../lab/programs/binaries.ts'
+import { eventually } from '../support/until.ts'
 import { startWorld, type World } from '../support/world.ts'
 import { otherNode } from '../versions.mjs'
 
@@ -29,7 +30,10 @@ withNode(`on ${name}`, () => {
     expect(readlinkSync(`/proc/${world.worker.pid()}/exe`)).toBe(node)
     const run = JSON.parse(await quorate('run', 'etcd-backup', '--cluster', 'demo', '--json').then(lastLine))
     expect(run).toMatchObject({ phase: 'done' })
-    expect(JSON.parse(await quorate('audit', 'verify', '--json'))).toMatchObject({ ok: true })
+    // The log verifies once the worker has sealed the run.
+    expect(JSON.parse(await eventually(() => quorate('audit', 'verify', '--json')))).toMatchObject({
+      ok: true,
+    })
   })
 
   test('the examples compile and pass their tests', async () => {

@@ -1,9 +1,9 @@
-import { type Redactor, secrets } from './secrets.ts'
+import { type SecretFilter, secrets } from './secrets.ts'
 
 /** Runs a function whose result is sent outside this process, and redacts secrets from its result and errors. */
 export async function withRedaction<Result>(
   run: () => Promise<Result>,
-  redactor: Redactor = secrets,
+  redactor: SecretFilter = secrets,
 ): Promise<Result> {
   try {
     const result = await run()
@@ -14,7 +14,7 @@ export async function withRedaction<Result>(
 }
 
 /** Redacts an error and its causes in place, and returns the error. */
-export function withoutSecrets(error: unknown, redactor: Redactor = secrets): unknown {
+export function withoutSecrets(error: unknown, redactor: SecretFilter = secrets): unknown {
   const seen = new Set<unknown>()
   for (let at = error; at instanceof Error && !seen.has(at); at = at.cause) {
     seen.add(at)
@@ -25,7 +25,7 @@ export function withoutSecrets(error: unknown, redactor: Redactor = secrets): un
 
 function redactError(
   error: Error & { readonly details?: unknown; readonly errors?: unknown },
-  redactor: Redactor,
+  redactor: SecretFilter,
 ): void {
   put(error, 'message', redactor.text(error.message))
   if (error.stack !== undefined) put(error, 'stack', redactor.text(error.stack))

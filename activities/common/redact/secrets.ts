@@ -5,14 +5,14 @@ import { isSecretField, marker, redactArgv, redactShapes } from './shapes.ts'
 /** Secrets as pairs of name and value. */
 export type NamedSecrets = readonly (readonly [name: string, value: string])[]
 
-export interface Redactor {
+export interface SecretFilter {
   /** Redacts a string. Set `cut` if the string was truncated, to also redact partial secrets at either end. */
   text(given: string, cut?: boolean): string
   /** Redacts all strings in a value. Field names are redacted only with `keys`, because programs may depend on them. */
   json<Value extends Json | object>(value: Value, keys?: 'keys'): Value
 }
 
-const redactorOf = (text: Redactor['text']): Redactor => ({
+const redactorOf = (text: SecretFilter['text']): SecretFilter => ({
   text,
   json: (value, keys) => redactJson(value, text, keys === 'keys'),
 })
@@ -47,7 +47,7 @@ export function createSecrets() {
      * Returns a redactor for the output of a command or request that received these secrets. It also redacts the short
      * ones, which elsewhere would match too much other text.
      */
-    including: (received: NamedSecrets = []): Redactor =>
+    including: (received: NamedSecrets = []): SecretFilter =>
       redactorOf((given, cut) => withoutShortSecrets(text(given, cut), received)),
     argv: (argv: readonly string[]) => redactArgv(argv.map(known)),
     /** Returns the names of the known secrets that occur in a string. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Output } from '../../../audit/record/event.ts'
-import { type Redactor, secrets } from '../../common/redact/secrets.ts'
+import { type SecretFilter, secrets } from '../../common/redact/secrets.ts'
 
 /** The output of a command, as stored in an event. */
 export interface Printed {
@@ -12,7 +12,7 @@ export interface Printed {
 const endBytes = 2048
 
 /** Redacts and truncates output for an event. `lost` is the number of bytes missing from its start. */
-export function printed(text: string, lost = 0, redactor: Redactor = secrets): Printed {
+export function printed(text: string, lost = 0, redactor: SecretFilter = secrets): Printed {
   const whole = Buffer.from(redactor.text(text, lost > 0))
   const sha256 = createHash('sha256').update(whole).digest('hex')
   const facts = { bytes: whole.length, sha256, ...(lost > 0 && { lost }) }

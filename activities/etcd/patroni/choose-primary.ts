@@ -1,6 +1,6 @@
 import { listed } from '../../../dsl/util/near.ts'
 import { slotOf } from './hold.ts'
-import type { Answer } from './rest-api.ts'
+import type { PatroniAnswer } from './rest-api.ts'
 import type { PatroniServer } from './state.ts'
 
 export type PrimaryChoice =
@@ -67,7 +67,7 @@ export function choosePrimary(expected: readonly string[], servers: readonly Pat
  */
 export function judgeAnswers(
   expected: readonly string[],
-  answers: readonly Answer[],
+  answers: readonly PatroniAnswer[],
 ): PrimaryChoice | undefined {
   const primary = answers.find(({ isPrimary, isStandbyLeader }) => isPrimary && !isStandbyLeader)
   if (!primary) return undefined

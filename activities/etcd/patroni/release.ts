@@ -14,7 +14,7 @@ import {
   renewalWrites,
   thawWrites,
 } from './hold.ts'
-import type { Answer } from './rest-api.ts'
+import type { PatroniAnswer } from './rest-api.ts'
 import { type PatroniCluster, patroniName, type PatroniServer, primaryOf, readPatroni } from './state.ts'
 
 /** What is known about the servers of a cluster on hold, apart from its keys. */
@@ -22,7 +22,7 @@ export interface Witnesses {
   /** Returns the servers that must report before one is promoted. */
   readonly expected: (servers: readonly PatroniServer[]) => readonly string[]
   /** Asks the servers' REST APIs. */
-  readonly ask: () => Promise<readonly Answer[]>
+  readonly ask: () => Promise<readonly PatroniAnswer[]>
   /** Returns the reason to doubt the configuration that this server would publish, or "". */
   readonly doubt: (cluster: PatroniCluster, server: PatroniServer) => Promise<string>
 }

@@ -27,7 +27,7 @@ const status = z.looseObject({
   failsafe_mode_is_active: flag,
 })
 
-export type Answer = NonNullable<ReturnType<typeof answerIn>>
+export type PatroniAnswer = NonNullable<ReturnType<typeof answerIn>>
 
 /** Returns undefined if the text is not the status of that server. Its address may have gone to another. */
 export function answerIn(text: string, prefix: string, { name, apiUrl, databaseUrl }: ServerUrls) {
@@ -56,7 +56,7 @@ export function answerIn(text: string, prefix: string, { name, apiUrl, databaseU
 export async function askServers(
   get: (url: string) => Promise<string>,
   { prefix, urls }: { readonly prefix: string; readonly urls: readonly ServerUrls[] },
-): Promise<Answer[]> {
+): Promise<PatroniAnswer[]> {
   const asked = urls
     .filter(({ apiUrl }) => /^https?:/.test(apiUrl) && URL.canParse(apiUrl))
     .map(async (server) =>
