@@ -7,6 +7,7 @@ given:
   snapshot.distribute: { paths: { host-2: /tmp/s } }
   keys.stage:
     path: /keys/run.json
+    patroni: { count: 0, names: [] }
     missing: { count: 2, names: ['"config/a"', '"config/b"'] }
     overwritten: { count: 0, names: [] }
     kept: { count: 1, names: ['"config/c"'] }

@@ -305,7 +305,7 @@ describe('the process', () => {
     child.kill(signal)
     expect(await ended).toBe(0)
     expect(said()).toBe(
-      `Ready. Polling task queue "quorate" at ${address} (default) with inventory ${join(directory, 'inventory.yaml')}.\nStopped.\n`,
+      `Unsigned starts and decisions wait for this worker's owner, whose key is ${join(directory, 'owner.pem')}.\nReady. Polling task queue "quorate" at ${address} (default) with inventory ${join(directory, 'inventory.yaml')}.\nStopped.\n`,
     )
   })
 
@@ -341,6 +341,7 @@ describe('the process', () => {
         .map((line): unknown => JSON.parse(line)),
     ).toMatchObject([
       { level: 'warn', message: expect.stringContaining(`${key} contains a secret, but its mode 644`) },
+      { level: 'info', message: expect.stringContaining('owner.pem') },
       { level: 'info', message: expect.stringMatching(/^Ready/) },
       { level: 'info', message: 'Stopped.' },
     ])

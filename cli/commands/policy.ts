@@ -6,7 +6,6 @@ import { suggest } from '../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError, exitCodes } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { seeInventory } from '../files/current-inventory.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { readRules } from '../files/read-rules.ts'
 import { recordFlag, withRecord } from '../record.ts'
@@ -110,6 +109,7 @@ async function adoptRuns(invocation: Invocation, connection: TemporalConnection,
     )
   const chosen = open.filter(({ id }) => flags.on('all') || named.some((name) => isNamed(id, name)))
   if (chosen.length > 0) {
+    const { seeInventory } = await import('../files/current-inventory.ts')
     const { inventory } = await seeInventory(inventoryFile(undefined, environment), { environment })
     for (const run of chosen)
       await store.append([await adoptionOf(run, currentUser(environment), connection, store, inventory)])

@@ -6,9 +6,20 @@ import { notePrefix } from './note.ts'
 import { endangeredSlots, isStandby } from './site.ts'
 import { isSystemId, readPatroni } from './state.ts'
 
+const names = [
+  'config',
+  'initialize',
+  'leader',
+  'optime/leader',
+  'failover',
+  'sync',
+  'failsafe',
+  'status',
+  'history',
+]
+
 /** Patroni's keys that can lack a lease. Source: Patroni 4.1.4, `AbstractDCS` in patroni/dcs/__init__.py. */
-const patroniKey =
-  /^(\/.{1,300}?\/)(config|initialize|leader|optime\/leader|failover|sync|failsafe|status|history)$/
+const patroniKey = new RegExp(`^(/.{1,300}?/)(${names.join('|')})$`)
 
 /**
  * Returns whether an old value must not be written to a serving cluster, because Patroni would act on it. Patroni
