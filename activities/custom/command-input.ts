@@ -4,7 +4,7 @@ import type { RemoteCommand } from '../host/ssh/remote-host.ts'
 import { readReturned, returnsInput } from '../common/redact/returned.ts'
 import { requireSecret } from '../common/redact/secret-value.ts'
 import type { CustomCommand } from './command.ts'
-import { stopOnErrorDoc } from '../../dsl/program/script.ts'
+import { stopOnErrorDoc } from '../../dsl/compile/script.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 import { type CommandLine, commandLineOf } from './script-command.ts'
 

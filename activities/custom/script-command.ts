@@ -1,4 +1,4 @@
-import { hasSeveralCommands, pipelinesOf, type ShellScript, scriptIn } from '../../dsl/program/script.ts'
+import { hasSeveralCommands, pipelinesOf, type ShellScript, scriptIn } from '../../dsl/compile/script.ts'
 import { inShell, shellScript } from '../common/shell-script.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 

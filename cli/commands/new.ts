@@ -5,7 +5,6 @@ import { alignedLines } from '../../dsl/util/text.ts'
 import { type Command, UsageError } from '../command.ts'
 import { listed } from '../../dsl/util/near.ts'
 import { newActionFiles } from '../files/new-action.ts'
-import { actionSubject, newKindFiles } from '../files/new-kind.ts'
 import { createFile, makeDirectory } from '../../disk/durable.ts'
 import { cliPlugins } from '../plugins.ts'
 import { defaultKind } from '../../dsl/systems.ts'
@@ -66,6 +65,7 @@ async function actionFiles(name: string) {
 async function kindFiles(name: string) {
   const { ownKindSchema } = await import('../../dsl/compile/own-kind.ts')
   const { loadActionSpecs } = await import('../action-specs.ts')
+  const { actionSubject, newKindFiles } = await import('../files/new-kind.ts')
   refuseName('a kind', name, ownKindSchema.shape.name)
   const builtIn = [...(await loadActionSpecs({ QUORATE_ACTIONS: '' })).keys()]
   if (builtIn.some((action) => action.startsWith(`${actionSubject(name)}.`)))

@@ -7,8 +7,7 @@ import { readShaped } from '../yaml/check-shape.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import { problemAt, sortProblems } from '../yaml/source.ts'
 import { nodeAt, type Path } from '../yaml/yaml-node.ts'
-import { stopOnErrorDoc } from '../program/script.ts'
-import { scriptProblems } from './script-problems.ts'
+import { scriptProblems, stopOnErrorDoc } from './script.ts'
 
 /** A custom action, defined in a file together with the program that implements it. */
 export interface CustomAction {
