@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from '@jest/globals'
 import { z } from 'zod'
-import { approve, failureMessage, waitingOf } from '../../hosts/decisions.ts'
+import { approve, decide, failureMessage, waitingOf } from '../../hosts/decisions.ts'
 import {
   demoteSite,
   expectDemoted,
@@ -164,6 +164,9 @@ describeOnHosts('a Patroni site that has changed since the backup of etcd', () =
         await world.on('h5', 'systemctl start --no-block patroni')
         const run = await world.run('etcd-restore-snapshot', { approved: true, stable })
         expect(await approve(run)).toContain('Patroni on h4 cannot be put on hold')
+        // The endpoints on the dead host cannot be checked.
+        expect((await waitingOf(run)).failure.step).toMatch(/patroni$/)
+        await decide(run, 'skip')
         expect(await outcomeOf(run)).toContain('Nobody was promoted. the server on h4')
         expect(await world.sql('h5', 'select pg_is_in_recovery()')).toEqual([true])
         await world.lab.boot('h4')
