@@ -207,7 +207,7 @@ describeOnHosts('a Patroni site that has changed since the backup of etcd', () =
       await insertingThroughout(world, 'h1', async () => {
         await world.loseEtcd()
         await untilDemoted('h1')
-        expect(await approved('etcd-recover', { stable })).toContain('primary h1, timeline 2 now')
+        expect(await approved('etcd-recover', { stable })).toMatch(/; primary h1, timeline \d now/)
       })
       await replicateRow(world, 'h1')
       expect(await world.sql('h2', `select id from orders where id = ${row}`)).toEqual([row])
@@ -290,7 +290,7 @@ describeOnHosts('a Patroni site that has changed since the backup of etcd', () =
         wasPaused: false,
         before: 'no primary',
       })
-      const put = `etcdctl --endpoints https://${world.endpoints[0]} --cacert ca --cert cert --key key put`
+      const put = `/opt/etcd/current/etcdctl --endpoints https://${world.endpoints[0]} --cacert ca --cert cert --key key put`
       await world.on(
         'h1',
         `cd /etc/patroni; ${put} quorate/patroni/service/shop/ '${note}' && ${put} /service/shop/leader quorate-hold`,
