@@ -6,6 +6,8 @@ const esmOnly = [
   '@marcbachmann/cel-js',
   'age-encryption',
   '@noble',
+  '@peculiar',
+  'asn1js',
   '@scure',
   'string-width',
   'get-east-asian-width',

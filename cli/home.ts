@@ -1,20 +1,17 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
+import { quorateHome } from '../disk/home.ts'
 import { orElse } from '../dsl/util/attempt.ts'
 import { isAlive, startedTicks } from '../lab/lock.ts'
 import { UsageError, setting } from './command.ts'
 import { recordOf } from '../dsl/util/json.ts'
 
-/** Returns Quorate's state directory: `$QUORATE_HOME`, `$XDG_STATE_HOME/quorate` or `~/.quorate`. */
+/** Returns `quorateHome`. Throws `UsageError` for a relative path. */
 export function homeDirectory(environment: NodeJS.ProcessEnv): string {
   const own = setting(environment, 'QUORATE_HOME')
-  if (own !== undefined) {
-    if (isAbsolute(own)) return own
+  if (own !== undefined && !isAbsolute(own))
     throw new UsageError(`QUORATE_HOME is "${own}", but must be an absolute path. Correct it or unset it.`)
-  }
-  const { XDG_STATE_HOME: xdg } = environment
-  return xdg !== undefined && isAbsolute(xdg) ? join(xdg, 'quorate') : join(homedir(), '.quorate')
+  return quorateHome(environment)
 }
 
 /**

@@ -33,7 +33,7 @@ const RETRY_AFTER_MS = 5000
  */
 export function logoutsInTemporal(connection: TemporalConnection, log: (line: string) => void): Logouts {
   const { workflow } = connection.client
-  /** What this console last knew of each session, for use while Temporal is down. */
+  /** The last known state of each session, used while Temporal is down. */
   const known = new Map<string, { readonly untilMs: number; readonly hasEnded: boolean }>()
   const remember = (id: string, untilMs: number, hasEnded: boolean): boolean => {
     if (!known.has(id)) for (const [other, one] of known) if (one.untilMs < Date.now()) known.delete(other)

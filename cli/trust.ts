@@ -10,7 +10,7 @@ import { installRoot } from './settings.ts'
 import { listLocalWorkspaces } from './stack/local-place.ts'
 import { plainLine, type Terminal } from './view/terminal.ts'
 
-/** What a command verifies the audit log with. */
+/** The keys and anchors for verifying the audit log. */
 export interface AuditTrust extends VerifyOptions {
   /** True if this machine has a key of this very audit log, so that a seal by another key is a failure. */
   readonly expectsKey: boolean
@@ -43,7 +43,7 @@ function amongKeysOf(paths: readonly string[]): (fingerprint: string) => boolean
   return (key) => known.has(key) || (known = readInstalledKeys(paths)).has(key)
 }
 
-/** Says how to trust a key. */
+/** Returns instructions for trusting an unknown key. */
 export const keyAdvice = ({ environment }: RecordChoice): string =>
   `If the unknown key is a worker's, get its .pub file from that worker, and pass it to \`quorate audit verify\` with --key or save it as ${join(dirname(sealKeyFile({ environment })), 'seal-NAME.pem.pub')}. Otherwise, someone has rewritten the audit log. See "Give audit verify its keys" in CHANGELOG.md.`
 
@@ -51,7 +51,7 @@ export const keyAdvice = ({ environment }: RecordChoice): string =>
 export interface CheckedRuns {
   /** Descriptions of tampering. */
   readonly wrong: readonly string[]
-  /** Whether a seal has a key that is known only from the audit log. */
+  /** True if a seal has a key that is known only from the audit log. */
   readonly hasUnknownKey: boolean
 }
 

@@ -67,6 +67,7 @@ test.each([
   [7, false],
   [16, false],
   [12, true],
+  [14, true],
 ])('a server that answers %i without the API key is open: %s', async (status, isOpen) => {
   const standIn = createHttp2Server().on('stream', (stream, { authorization }) => {
     stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true })

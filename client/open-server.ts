@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { type Connection, isGrpcServiceError } from '@temporalio/client'
 import { closeAfter } from '../dsl/util/attempt.ts'
+import { tlsAlert } from '../dsl/util/temporal-refusal.ts'
 import { connectWithoutCredentials, openConnection } from './connection.ts'
 
 /** The gRPC status codes PERMISSION_DENIED and UNAUTHENTICATED. */
@@ -12,23 +13,26 @@ const unavailable = 14
  * one. Throws `Unreachable`.
  */
 export async function acceptsStrangers(environment: NodeJS.ProcessEnv): Promise<boolean> {
-  // A failed TLS handshake has the status of an outage. It counts if it repeats while our own calls succeed.
-  for (let round = 0; round < 3; round++) {
+  // A refused handshake can arrive as a closed connection, which could also be an outage. So ask again.
+  for (let round = 0; round < 5; round++) {
     const stranger = connectWithoutCredentials(environment)
     if (stranger === undefined) return true
-    const code = await closeAfter(stranger, async () =>
+    const error = await closeAfter(stranger, async () =>
       closeAfter(await openConnection({ environment }), ({ namespace }) => signalNobody(stranger, namespace)),
     )
-    if (code !== unavailable) return code === undefined || !refusals.has(code)
+    if (!isGrpcServiceError(error)) return true
+    const code: number = error.code
+    if (code !== unavailable) return !refusals.has(code)
+    if (tlsAlert.test(error.details)) return false
   }
-  return false
+  return true
 }
 
 /**
- * Returns the status of a signal to a workflow that does not exist. A signal needs the same access as a start. Source:
+ * Returns the error of a signal to a workflow that does not exist. A signal needs the same access as a start. Source:
  * Temporal, common/api/metadata.go.
  */
-const signalNobody = (connection: Connection, namespace: string): Promise<number | undefined> =>
+const signalNobody = (connection: Connection, namespace: string): Promise<unknown> =>
   connection
     .withDeadline(Date.now() + 10_000, () =>
       connection.workflowService.signalWorkflowExecution({
@@ -39,5 +43,5 @@ const signalNobody = (connection: Connection, namespace: string): Promise<number
     )
     .then(
       () => undefined,
-      (error: unknown) => (isGrpcServiceError(error) ? error.code : undefined),
+      (error: unknown) => error,
     )

@@ -26,7 +26,7 @@ export interface Logouts {
   has(key: SessionKey): Promise<boolean>
 }
 
-/** What a site needs in order to know its users. */
+/** A site's login method and its ended sessions. */
 export interface Entrance {
   readonly login: ConsoleLogin
   readonly logouts: Logouts

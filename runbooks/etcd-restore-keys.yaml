@@ -127,7 +127,8 @@ steps:
         " " + string(steps.staged.leased.count) + " have a lease and are skipped: " +
         steps.staged.leased.names.join(", ") + "." }}${{ steps.staged.patroni.count == 0 ? "" :
         " " + string(steps.staged.patroni.count) + " are skipped because Patroni would act on their old values: " +
-        steps.staged.patroni.names.join(", ") + ". Use patronictl to change its role or slots." }}
+        steps.staged.patroni.names.join(", ") + ". Use patronictl to change its role or slots. " +
+        "See \"A restore keeps Patroni's current configuration\" in CHANGELOG.md." }}
   - name: there are keys to restore
     onFailure: fail
     assert:

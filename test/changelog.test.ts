@@ -23,7 +23,7 @@ test('every upgrade step that a message names is a heading of the changelog', ()
       ),
     )
     .filter((path) => /(?<!\.test)\.(ts|yaml)$/.test(path))
-    .flatMap((path) => [...readFileSync(path, 'utf8').matchAll(/"([^"]+)"\s+in\s+CHANGELOG\.md/g)])
+    .flatMap((path) => [...readFileSync(path, 'utf8').matchAll(/"([^"]+?)\\?"\s+in\s+CHANGELOG\.md/g)])
     .map(([, title = '']) => `### ${title.replaceAll(/\s+/g, ' ').replaceAll('\\', '')}`)
   expect(named.length).toBeGreaterThan(10)
   expect(readFileSync(join(root, 'CHANGELOG.md'), 'utf8').split('\n')).toEqual(expect.arrayContaining(named))

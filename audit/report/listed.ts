@@ -8,7 +8,7 @@ import { readers } from '../plugins.ts'
 
 /** A run in a list, with additional details that require reading its events. */
 export interface ListedRun extends RunRow {
-  /** Whether the run has been tampered with. Absent with `unknownKey`, or if the list has too many events to verify. */
+  /** True if the run has been tampered with. Absent with `unknownKey`, or if the list has too many events to verify. */
   readonly changed?: boolean
   /** Set if the key of a seal is known only from the audit log. */
   readonly unknownKey?: true

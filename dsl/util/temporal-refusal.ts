@@ -8,6 +8,9 @@ export function temporalRefusal(address: string, error: string): string | undefi
   return why && `The connection to Temporal at ${address} failed because ${why}. ${remedy}`
 }
 
+/** A TLS alert is the server's own refusal, unlike a closed connection. */
+export const tlsAlert = /received fatal alert|SSL alert number/
+
 const ownCertificate = 'TEMPORAL_TLS_CLIENT_CERT_PATH and TEMPORAL_TLS_CLIENT_KEY_PATH'
 
 const refusals: readonly (readonly [RegExp, string, string])[] = [
@@ -22,7 +25,7 @@ const refusals: readonly (readonly [RegExp, string, string])[] = [
     `Set ${ownCertificate}.`,
   ],
   [
-    /received fatal alert|SSL alert number/,
+    tlsAlert,
     'the server rejected the TLS handshake',
     `Check that ${ownCertificate} point to an unexpired certificate that the server trusts.`,
   ],

@@ -35,7 +35,7 @@ export const hasOldRules = (identity: string): boolean =>
   /^0\.[0-4]\./.test(versionOfWorker(identity) ?? '0.0.0')
 
 export const mixedWorkersText = (old: readonly string[], queue: string): string =>
-  `Task queue "${queue}" cannot be shared with workers older than 0.5.0, which can act for unknown callers and leave a temporary etcd open. Stop and upgrade ${old.join(', ')}.`
+  `Task queue "${queue}" cannot be shared with workers older than 0.5.0, which can act for unknown callers and leave a temporary etcd open. Stop and upgrade ${old.join(', ')}. See "Stop all older workers" in CHANGELOG.md.`
 
 /** A long poll lasts a minute, so any older poll must be from a worker that is gone. */
 export const pollerFreshSeconds = 75

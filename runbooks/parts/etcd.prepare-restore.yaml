@@ -161,7 +161,7 @@ steps:
     with:
       choice: ${{ inputs.choice }}
       question: ${{ steps.question }}
-      approved: ${{ inputs.approved && (inputs.choice.way == "survivor" || steps.question.asChosen) }}
+      approved: ${{ inputs.approved && steps.question.asChosen }}
   - set: { since: '${{ inputs.choice.way == "survivor" ? vars.choice.survey : inputs.choice.survey }}' }
   - id: meanwhile
     uses: recover.recheck

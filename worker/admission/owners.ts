@@ -28,7 +28,7 @@ interface OwnersOptions {
 export async function openOwners({ variables, audience, trust, archive, breakGlass }: OwnersOptions) {
   const [inState = '', ...inHome] = ownerKeyFiles(variables)
   const keyIn = (file: string): string => openSigningKey(file, ownerSigner).publicKey
-  // A service may have no home directory.
+  // A service may have no home directory. An unusable key there is not trusted, and commands say what is wrong with it.
   const own = [keyIn(inState), ...inHome.flatMap((file) => orElse(() => keyIn(file)) ?? [])]
   const topic = `owners/${digestOf(audience)}` as const
   const readKeys = async () => (await (await archive()).notes.read(topic)).map(({ text }) => text)

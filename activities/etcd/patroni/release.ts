@@ -17,7 +17,7 @@ import {
 import type { PatroniAnswer } from './rest-api.ts'
 import { type PatroniCluster, patroniName, type PatroniServer, primaryOf, readPatroni } from './state.ts'
 
-/** What is known about the servers of a cluster on hold, apart from its keys. */
+/** Sources of information about the servers of a cluster on hold, other than its keys in etcd. */
 export interface Witnesses {
   /** Returns the servers that must report before one is promoted. */
   readonly expected: (servers: readonly PatroniServer[]) => readonly string[]

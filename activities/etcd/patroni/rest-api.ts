@@ -36,7 +36,7 @@ export function answerIn(text: string, prefix: string, { name, apiUrl, databaseU
   const { patroni, xlog, replication } = told
   if ((patroni.name ?? name) !== name || replication.some((one) => one.application_name === name))
     return undefined
-  /** What the server would write to its `members` key. */
+  /** The same fields as in the server's `members` key. */
   const member = {
     ...{ conn_url: databaseUrl, api_url: apiUrl, version: patroni.version },
     ...Object.fromEntries(['state', 'role', 'timeline', 'pause', 'tags'].map((key) => [key, told[key]])),

@@ -216,7 +216,7 @@ function warningsOf(
       'revision-goes-back',
       choice.bump > 0 &&
         !!snapshot?.cannotBump.length &&
-        `The etcd on ${snapshot.cannotBump.join(', ')} is too old to raise the revision, so clients will see revisions again and watchers can miss changes. Stop all clients until the restore ends, or reject and install a newer patch release.`,
+        `The etcd on ${snapshot.cannotBump.join(', ')} is too old to raise the revision, so clients will see revisions again and watchers can miss changes. Stop all clients until the restore ends, or reject and install a newer patch release. See "A restore asks if it cannot raise the revision" in CHANGELOG.md.`,
       'the revision goes back, so stop all clients.',
     ),
     ...consequence(

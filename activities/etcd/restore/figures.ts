@@ -98,7 +98,8 @@ export function figuresOf({
       knownRevision: isKnown ? survey.knownRevision : -1,
     },
     asChosen:
-      warning === '' && sent?.hashed !== false && !isCutShort(choice, point) && cannotBump.length === 0,
+      cannotBump.length === 0 &&
+      (way === 'survivor' || (warning === '' && sent?.hashed !== false && !isCutShort(choice, point))),
     takenAt: manifest?.takenAt ?? ((!choice.named && survey.snapshot.at) || 'an unknown time'),
     point,
     paths: { ...sent?.paths, ...replaced.paths },

@@ -54,7 +54,7 @@ export function consequencesForLeases(
     'warning',
     'patroni-absent',
     unplaced &&
-      `Patroni on ${unplaced} cannot be put on hold: it is not in this data, and its configuration is unreadable, names no scope or uses the v2 API. Stop Patroni on every server of that cluster except the last primary before you approve.`,
+      `Patroni on ${unplaced} cannot be put on hold: it is not in this data, and its configuration is unreadable, names no scope or uses the v2 API. Stop Patroni on every server of that cluster except the last primary before you approve. See "A restore keeps Patroni's current configuration" in CHANGELOG.md.`,
     "Patroni's keys are unknown; stop its replicas.",
   )
   if (isRead && census?.keys === 0 && patroni === '')

@@ -3,7 +3,7 @@ import { countOf } from '../../../dsl/util/text.ts'
 import { type Channel, onlyReads } from '../client/channel.ts'
 import type { LoggedRequest, LoggedKind } from './added-log.ts'
 
-/** What Quorate knows of a temporary etcd without reading its log. */
+/** The facts that a temporary etcd's log is checked against. */
 export interface ExpectedLog {
   /** An index that the log must reach. */
   readonly through: number

@@ -67,6 +67,18 @@ test.each<[string, Values, Values, Values]>([
     },
   ],
   [
+    'a survivor without a hash',
+    { way: 'survivor' },
+    { sent: { ...sent, hashed: false } },
+    { asChosen: true },
+  ],
+  [
+    'a survivor that cannot be bumped',
+    { way: 'survivor' },
+    { sent, snapshot: { ...snapshot, cannotBump: ['h2'] } },
+    { bumpBy: 0, asChosen: false },
+  ],
+  [
     'no bump, by choice',
     { bump: 0 },
     { sent, snapshot: { ...snapshot, cannotBump: ['h2'] } },

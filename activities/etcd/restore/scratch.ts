@@ -86,7 +86,7 @@ export async function withScratchEtcd<Result>(
   const { logs, next } = isInPlace
     ? await originOfMember(context, host, layout)
     : { logs: { log: `${work}/data/member/wal`, source: '' }, next: discardedAdvice }
-  const certificate = createOneTimeCertificate()
+  const certificate = await createOneTimeCertificate()
   const input = new PassThrough()
   input.write(certificateLines(certificate))
   let [printed, onOutput] = ['', (): void => undefined]

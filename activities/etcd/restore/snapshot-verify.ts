@@ -150,15 +150,16 @@ async function readTools(host: EtcdHost) {
     readInstalledVersion(host),
   ])
   const canBump =
-    installed === '' ||
-    compareVersions(installed, '3.5.10') >= 0 ||
-    (await readOutput(remote, 'The help of the restore tool', helpScript, [layout.binDir])).includes(
-      '--bump-revision',
+    (installed !== '' && compareVersions(installed, '3.5.10') >= 0) ||
+    /--bump-revision|^no tool$/m.test(
+      await readOutput(remote, 'The help of the restore tool', helpScript, [layout.binDir]),
     )
   return { etcdVersion: oldest([next, installed].filter(Boolean)), cannotBump: canBump ? [] : [remote.name] }
 }
 
+/** A host without a tool restores nothing: a plan has yet to install one there, and a run fails while it stages. */
 const helpScript = `if [ -x "$1/etcdutl" ]; then tool=etcdutl; else tool=etcdctl; fi
+[ -x "$1/$tool" ] || exec echo no tool
 ETCDCTL_API=3 "$1/$tool" snapshot restore --help 2>&1`
 
 /** The output of the last successful verification on each host. */

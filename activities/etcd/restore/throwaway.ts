@@ -46,7 +46,7 @@ export async function runThrowaway(place: EtcdHost, throwaway: Throwaway): Promi
   const limit = String(Math.ceil(limitMs / 1000))
   const all = ['throwaway', layout.binDir, mark, limit, ...words]
   try {
-    const keys = certificateLines(createOneTimeCertificate())
+    const keys = certificateLines(await createOneTimeCertificate())
     const { stdout } = await runScript(place, script, all, { part, stdin: keys + stdin })
     return stdout.split('\n').filter(Boolean)
   } catch (error) {
