@@ -70,7 +70,7 @@ export function confirmDecision(
   const { owner } = connection.keys?.() ?? {}
   if (owner === undefined)
     throw new Rejected(
-      `Only the worker's owner can confirm a decision. Do so ${asOwner}. Nothing was changed.`,
+      `Only the worker's owner can confirm a decision, and this user can read no owner.pem. Do so ${asOwner}. Nothing was changed.`,
     )
   const { decision, typed, value } = held
   const comment = `${shortened(held.comment, 700)} (confirmed by ${shortened(by, 200)})`.trim()
@@ -78,7 +78,7 @@ export function confirmDecision(
   const argument = {
     ...bound,
     ...defined({ typed, value }),
-    by: isUnnamed(held.by) ? by : held.by,
+    ...(isUnnamed(held.by) ? { by } : { by: held.by, relayed: true as const }),
     comment,
     door,
   }

@@ -3,6 +3,8 @@ import { join, resolve } from 'node:path'
 import { quorateHome } from '../disk/home.ts'
 import { ownerSigner } from '../dsl/policy/owner.ts'
 import { orElse } from '../dsl/util/attempt.ts'
+import { messageOf } from '../dsl/util/text.ts'
+import { Rejected } from './errors.ts'
 import { openSigningKey, type SigningKey } from './signing.ts'
 
 type Variables = Readonly<Partial<Record<string, string | undefined>>>
@@ -22,7 +24,12 @@ export const ownerKeyFiles = (variables: Variables): readonly string[] => [
 /** Opens the key of a worker on this machine, if this user can read it. Throws `Rejected` if it is unusable. */
 export function findOwnerKey(variables: Variables): SigningKey | undefined {
   const file = ownerKeyFiles(variables).find(isReadable)
-  return file === undefined ? undefined : openSigningKey(file, ownerSigner)
+  try {
+    return file === undefined ? undefined : openSigningKey(file, ownerSigner)
+  } catch (cause) {
+    const remedy = "If you delete the file on a worker's machine, the worker creates a new key."
+    throw new Rejected(`${messageOf(cause)} ${remedy}`, { cause })
+  }
 }
 
 const isReadable = (file: string): boolean =>

@@ -26,6 +26,9 @@ groups:
     QUORATE_POLICY:
       - The [policy](../how-to/permissions.md) file, which controls who can start runs and make decisions.
       - none
+    QUORATE_OWNER:
+      - A worker refuses to start with it. Put the key under `signers` in a policy.
+      - none
     QUORATE_TRUST:
       - >-
         `everyone` acts for every caller, for a Temporal server that your network protects. `owner` acts only for [the

@@ -89,6 +89,8 @@ function hostEntry({ address, sshPort, clientPort, peerPort, layout }: LabHostFa
       peerPort,
       dataDir: layout.dataDir,
       binDir: layout.bin,
+      // Without any data left, a root login cannot tell whom etcd runs as.
+      ...(process.getuid?.() === 0 && { owner: '0:0' }),
       config: { format: 'environment', path: layout.environment },
       service: { manager: 'script', ...scriptCommands(layout.bin), log: layout.etcdLog },
     },

@@ -90,6 +90,8 @@ test.each<[name: string, run: string | string[]]>([
   ['a substitution', 'x=$(false; echo a | cat)\necho on'],
   ['a script for bash', '#!/usr/bin/env bash\n[[ a == a ]]\nx=$(false | cat; :)\necho on'],
   ['a list for sh', ['sh', '-c', 'false | cat; echo on']],
+  ['sh behind another program', ['env', 'A=1', 'sh', '-c', 'false; echo on']],
+  ['bash behind another program', ['nice', 'bash', '-c', 'false | cat; echo on']],
 ])('a script stops at a failure in %s, unless it or its run says otherwise', async (_name, run) => {
   await expect(read({ run })).rejects.toThrow(stops)
   await expect(change({ run, env: { A: 'a' } })).rejects.toThrow(stops)

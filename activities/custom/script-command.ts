@@ -1,4 +1,10 @@
-import { hasSeveralCommands, pipelinesOf, type ShellScript, scriptIn } from '../../dsl/compile/script.ts'
+import {
+  hasSeveralCommands,
+  pipelinesOf,
+  type ShellScript,
+  scriptIn,
+  wrappedShellIn,
+} from '../../dsl/compile/script.ts'
 import { inShell, shellScript } from '../common/shell-script.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 
@@ -22,8 +28,8 @@ export function commandLineOf(
   words: readonly string[] = [],
 ): CommandLine {
   const found = scriptIn(run)
-  if (typeof run !== 'string' && (found === undefined || lenientScripts || stopOnError === false))
-    return plain(run)
+  if (typeof run !== 'string' && (lenientScripts || stopOnError === false)) return plain(run)
+  if (typeof run !== 'string' && found === undefined) return wrapped(run)
   if (found === undefined || lenientScripts)
     return plain(['sh', ...(stopOnError ? ['-e'] : []), '-c', String(run), ...words])
   const script = typeof run === 'string' ? { ...found, words } : found
@@ -41,6 +47,15 @@ function stopping(given: ShellScript): CommandLine {
   if (pipefail.length === 0) return plain(shown)
   const words = script.words.length > 0 ? script.words : ['sh']
   return { shown, argv: inShell('script', withPipefail, ...argumentsOf({ ...script, words })) }
+}
+
+/** A shell that another program starts may be in a container or on another host, so only bash is sure to have pipefail. */
+function wrapped(run: readonly string[]): CommandLine {
+  const at = wrappedShellIn(run)
+  const script = at < 0 ? undefined : scriptIn(run.slice(at))
+  if (script === undefined || !hasSeveralCommands(script.text)) return plain(run)
+  const pipefail = script.shell === 'bash' && pipelinesOf(script.text) === 'checked' ? ['-o', 'pipefail'] : []
+  return { ...plain(run.toSpliced(at + 1, 0, '-e', ...pipefail)), stopsEarly: true }
 }
 
 const plain = (argv: readonly string[]): CommandLine => ({ argv, shown: argv })

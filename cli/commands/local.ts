@@ -20,6 +20,7 @@ import {
 } from '../stack/local-place.ts'
 import { shortId } from '../view/short-id.ts'
 import { otherInventory, ownInventory, refuseOtherInventory } from '../files/inventory-file.ts'
+import { joinedUp } from '../home.ts'
 
 const localFlags = {
   local: { help: 'use a local Temporal server, worker and audit log' },
@@ -97,7 +98,7 @@ function withLocalRuns(error: unknown, environment: NodeJS.ProcessEnv): unknown 
   const isOther = ({ inventory }: LocalWorkspace) =>
     error instanceof NoAuditLog && named !== undefined && inventory !== resolve(named)
   for (const place of listLocalWorkspaces(environment)
-    .filter((one) => !isOther(one))
+    .filter((one) => !isOther(one) && one.directory !== joinedUp(environment)?.state)
     .slice(0, mostPlaces)) {
     const open = readOpenRunNotes(place).map(({ id }) => shortId(id))
     const what = open.length === 0 ? 'runs' : `active runs (${open.join(', ')})`

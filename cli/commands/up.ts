@@ -12,6 +12,7 @@ import {
   setting,
   exitCodes,
 } from '../command.ts'
+import { trustsEveryoneText } from '../../dsl/policy/owner.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { withConnection } from '../connection.ts'
@@ -232,12 +233,14 @@ function tryNext(environment: NodeJS.ProcessEnv, up: Up): string {
   const home = setting(environment, 'QUORATE_HOME')
   const more = others.length === 0 ? '' : `, ${others.join(', ')} with one member each`
   const ui = { base: uiUrl, namespace }
+  const warning =
+    setting(environment, 'QUORATE_TRUST') === 'everyone' ? `\n\nWARNING: ${trustsEveryoneText}` : ''
   const places = `  Console                  ${consoleLogin ?? 'quorate serve'}
   Runs in the browser      ${loginLink(up, runsPage(ui))}
   Runbooks in the browser  ${loginLink(up, runPage(ui, catalogueId('quorate')))}
   Reports in the browser   ${recordUrl === undefined ? 'quorate audit serve' : loginLink(up, recordUrl)}
   Inventory                ${inventory}
-  Audit log                ${join(state, 'audit', 'record.db')}`
+  Audit log                ${join(state, 'audit', 'record.db')}${warning}`
   const exported = home === undefined ? '' : `  export QUORATE_HOME=${argvText([home])}\n`
   if (next === undefined)
     return `Running: Temporal and a worker for your hosts.

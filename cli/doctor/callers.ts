@@ -1,4 +1,5 @@
 import { freshPollers, type TemporalConnection } from '../../client/connection.ts'
+import { listForeignSchedules } from '../../client/foreign-schedules.ts'
 import { acceptsStrangers } from '../../client/open-server.ts'
 import { findOwnerKey } from '../../client/owner-key.ts'
 import { listSchedules } from '../../client/schedule.ts'
@@ -45,11 +46,12 @@ export async function checkCallers(
     return [
       warning('Anyone with write credentials for Temporal can run commands on the hosts.', policyRemedy),
     ]
-  const waiting = (await listSchedules(connection)).filter(
-    ({ runbook, signer = '', byOwner }) =>
-      !byOwner &&
-      !Object.hasOwn(policy?.signers ?? {}, canonicalName(signer, policy?.aliases)) &&
-      !routineRunbooks.includes(runbook),
+  const unsigned = (await listSchedules(connection)).filter(
+    ({ signer = '', byOwner }) =>
+      !byOwner && !Object.hasOwn(policy?.signers ?? {}, canonicalName(signer, policy?.aliases)),
+  )
+  const waiting = [...unsigned, ...(await listForeignSchedules(connection))].filter(
+    ({ runbook }) => !routineRunbooks.includes(runbook),
   )
   return [
     ok(
@@ -62,7 +64,7 @@ export async function checkCallers(
     ...waiting.map(({ name }) =>
       problem(
         `The schedule ${name} is not signed, so each of its runs waits for the owner.`,
-        `Delete it and create it again ${asOwner}. ${ownerStep}`,
+        `Delete it and create it again with \`quorate schedule\`, ${asOwner}. ${ownerStep}`,
       ),
     ),
   ]

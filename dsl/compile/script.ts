@@ -31,6 +31,10 @@ export function scriptIn(run: string | readonly string[]): ShellScript | undefin
   return { shell, options, text, words: rest.slice(at + 1) }
 }
 
+/** Returns the position of the shell in a list such as `[sudo, -u, etcd, sh, -c, TEXT]`, or -1. */
+export const wrappedShellIn = (run: readonly string[]): number =>
+  run.findIndex((_, at) => scriptIn(run.slice(at, at + 8)) !== undefined)
+
 /** Returns the program that a script's `#!` line names. */
 const interpreterOf = (text: string): string | undefined =>
   /^#![ \t]*(?:\S*\/)?(?:env[ \t]+(?:-S[ \t]+)?)?([^\s/]+)(?!\S)/.exec(text)?.[1]

@@ -1,8 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { parseDocument } from 'yaml'
+import { questionView } from '../../views/run/question.ts'
 import { approve, decide, failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import { untilSound } from '../support/membership.ts'
@@ -108,6 +109,25 @@ test('parallel stops that take effect late cost one member', async () => {
     expect(await abort(run)).toMatch(/stopped serving/)
   })
   expect(lost).toEqual([])
+})
+
+test("a change that stops another host's member pauses a run on the cluster", async () => {
+  const stop = join(world.lab.host('h1').layout.bin, 'etcd-stop')
+  const steps = [`h3, run: ['${stop}']`, `h2, run: [touch, '${own}/went-on']`].map(
+    (rest) => `{ uses: host.run.change, with: { host: ${rest} } }`,
+  )
+  writeFileSync(
+    join(own, 'hop.yaml'),
+    `runbook: 1\nname: hop\ntitle: T\ninputs: { cluster: { type: cluster } }\nsteps: [${steps.join()}]\n`,
+  )
+  const run = await startRun(world.connection, 'hop', { cluster: 'demo' })
+  const waiting = await waitingOf(run)
+  expect(waiting.failure.message).toMatch(/^etcd-1 on h1 stopped serving after "h3/)
+  expect(questionView(waiting).choices).toContainEqual(
+    expect.objectContaining({ kind: 'skip', isDangerous: true }),
+  )
+  expect(existsSync(join(own, 'went-on'))).toBe(false)
+  await abort(run)
 })
 
 test('parallel stops and starts go member by member', async () => {

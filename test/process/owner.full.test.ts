@@ -4,7 +4,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { withIdentity, type TemporalConnection } from '../../client/connection.ts'
 import { boundTo, decide } from '../../client/decide.ts'
+import { listForeignSchedules } from '../../client/foreign-schedules.ts'
 import { connect } from '../../client/index.ts'
+import { ownerKeyFiles } from '../../client/owner-key.ts'
 import { listRuns } from '../../client/run.ts'
 import { createSchedule, deleteSchedule } from '../../client/schedule.ts'
 import { sendAlerts } from '../../client/send-alerts.ts'
@@ -93,7 +95,21 @@ test('an unsigned start and an unsigned approval each wait for the command on th
   await run.result()
   expect(isMade('confirmed')).toBe(true)
   const { entries } = await run.handle.query<{ entries: readonly object[] }>('evidence')
-  expect(entries.at(-1)).toMatchObject({ by: 'ada', outcome: 'accepted', signer: 'owner' })
+  expect(entries.at(-1)).toMatchObject({ by: 'ada', outcome: 'accepted' })
+  // The owner has confirmed the decision, not the name that came with it.
+  expect(entries.at(-1)).not.toHaveProperty('signer')
+})
+
+test('a damaged key can be deleted, and the running worker replaces it', async () => {
+  const files = ownerKeyFiles(world.environment)
+  for (const file of files) writeFileSync(file, '')
+  expect((await asOwner('run', 'etcd-inspect', '-c', 'demo')).err).toContain('If you delete the file')
+  for (const file of files) rmSync(file)
+  const run = await startRun(stranger, 'mark', { file: 'new-key' })
+  await waitingOf(run)
+  expect(await asOwner(...(await commandOnPage(run)))).toMatchObject({ code: 0 })
+  await run.result()
+  expect(isMade('new-key')).toBe(true)
 })
 
 test("another key counts for nothing, and the owner's program needs no set-up", async () => {
@@ -146,10 +162,17 @@ test('an unsigned schedule backs up and drills, but runs nothing else', async ()
     'cause.message',
     expect.stringContaining('not confirmed'),
   )
+  const foreign = await stranger.client.schedule.create({
+    scheduleId: 'foreign',
+    spec: {},
+    action: { type: 'startWorkflow', workflowType: 'mark', taskQueue: stranger.taskQueue },
+  })
+  await until('the schedule to be listed', async () => (await listForeignSchedules(stranger)).length > 0)
   const doctor = await quorateProcess(['doctor'], world.environment)
   expect(doctor.out.replaceAll(/\s+/g, ' ')).toMatch(
-    /act only for their owner.*schedule custom is not signed/,
+    /act only for their owner.*schedule custom is not signed.*schedule foreign is not signed/,
   )
+  await foreign.delete()
   await deleteSchedule(stranger, 'custom')
   expect(isMade('scheduled')).toBe(false)
 })

@@ -23,7 +23,6 @@ import { releases } from '../versions.mjs'
 const retired: readonly (readonly [fact: RegExp, why: string])[] = [
   [/^problem NO_CLUSTER$/, 'A runbook without a cluster is valid.'],
   [/^action recover\.question input \.plan\.hasPatroni/, 'It is ignored; the plan lists the servers.'],
-  [/^variable QUORATE_OWNER$/, 'Every worker has an owner.'],
   [/^problem SCRIPT_ERRORS$/, 'A script stops at its first failed command.'],
   [/^variable QUORATE_CALL_STACKS$/, 'Call stacks are always on.'],
   [/^runbook etcd-rolling-restart step members\/(stop|start) /, 'One step "restart" does both.'],

@@ -1,3 +1,4 @@
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
@@ -65,14 +66,17 @@ function waitedFor(approval: Approval | undefined): string {
   return approval.answer ? 'an answer' : approval.manual ? 'manual work' : 'an approval'
 }
 
+const memberStopped: RefusalCode = 'member-stopped'
+
 const verdicts = {
   failed: 'failed',
   unknown: 'may or may not have taken effect',
   refused: 'was refused',
 } as const
 
-function titleOf({ approval, failure: { summary, kind, guard } }: Waiting): string {
+function titleOf({ approval, failure: { summary, kind, guard, code } }: Waiting): string {
   if (approval) return withinRows(`${approval.overrides === undefined ? '' : 'OVERRIDE: '}${summary}`, 2)
+  if (code === memberStopped) return `${withinRows(summary, 2)}: failed`
   return `${withinRows(summary, 2)} ${verdicts[kind]}${guard === undefined ? '' : ` by the guard "${guard}"`}`
 }
 
@@ -146,7 +150,8 @@ function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]):
     .join(' ')
 }
 
-function choiceOf({ approval, anew, takesBack }: Waiting, kind: DecisionKind): ChoiceView {
+function choiceOf({ approval, anew, takesBack, failure }: Waiting, kind: DecisionKind): ChoiceView {
+  const isMemberDown = !approval && failure.code === memberStopped
   const all: Readonly<Record<DecisionKind, readonly [label: string, effect: string]>> = {
     approve: ['Approve', 'approve and continue'],
     reject: [
@@ -164,13 +169,22 @@ function choiceOf({ approval, anew, takesBack }: Waiting, kind: DecisionKind): C
         : `undo, in this order: ${takesBack.join('; ')}`,
     ],
     abort: ['Abort', 'stop the run and leave everything as is'],
+    ...(isMemberDown && {
+      retry: ['Retry', 'check again'],
+      skip: ['Skip the check', 'run the remaining changes with a member down; this can cost quorum'],
+    }),
     ...(approval?.request && {
       confirm: ['Start', 'start the run under your name'],
       reject: ['Reject', 'decline the request'],
     }),
   }
   const [label, effect] = all[kind]
-  return { kind, label, effect, isDangerous: kind === 'abort' || kind === 'rollback' }
+  return {
+    kind,
+    label,
+    effect,
+    isDangerous: kind === 'abort' || kind === 'rollback' || (kind === 'skip' && isMemberDown),
+  }
 }
 
 /** Explains why decisions are withheld, with one sentence per distinct reason. */

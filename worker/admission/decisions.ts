@@ -87,11 +87,13 @@ async function findSender(
   policy: Policy | undefined,
   check: DecisionCheck,
 ): Promise<{ readonly signer?: string } | 'unknown'> {
-  const { owner } = check.argument
+  const { owner, relayed } = check.argument
   const signed = checkSignature({ ...check, policy, nowMs: Date.now() })
   if (signed.ok && signed.signer !== undefined) return { signer: signed.signer }
   const isFresh = owner && whyNotFresh('decision', owner, Date.now()) === undefined
-  if (isFresh && (await owners.haveSigned(decisionStatement(check), owner))) return { signer: ownerSigner }
+  if (isFresh && (await owners.haveSigned(decisionStatement(check), owner)))
+    return relayed ? {} : { signer: ownerSigner }
+  await owners.replaceLostKeys()
   if (owners.trust !== 'lab') return 'unknown'
   const { admitted, requested } = (await findEntry(authority, currentExecution())) ?? {}
   const { runbook = '' } = (admitted ?? requested)?.target ?? {}

@@ -108,6 +108,7 @@ async function unknownStarter(
   const { kind, overrides } = claimed
   const runbook = kind === 'fleet' ? String(recordOf(asked.inputs)['runbook']) : asked.runbook
   if (await isOpenInLab(authority, runbook)) return { ...starter, unsigned: 'lab' }
+  await authority.owners?.replaceLostKeys()
   if (kind === 'plan')
     throw new InputError(
       `This plan is not signed. Run \`quorate plan\` ${asOwner}, or use its console. ${ownerStep} Nothing was changed.`,

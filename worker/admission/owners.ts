@@ -29,12 +29,13 @@ export async function openOwners({ variables, audience, trust, archive, breakGla
   const [inState = '', ...inHome] = ownerKeyFiles(variables)
   const keyIn = (file: string): string => openSigningKey(file, ownerSigner).publicKey
   // A service may have no home directory. An unusable key there is not trusted, and commands say what is wrong with it.
-  const own = [keyIn(inState), ...inHome.flatMap((file) => orElse(() => keyIn(file)) ?? [])]
+  const keysInHome = () => inHome.flatMap((file) => orElse(() => keyIn(file)) ?? [])
+  const own = [keyIn(inState), ...keysInHome()]
   const topic = `owners/${digestOf(audience)}` as const
   const readKeys = async () => (await (await archive()).notes.read(topic)).map(({ text }) => text)
-  const register = async () => {
+  const register = async (added: readonly string[]) => {
     const before = await readKeys()
-    for (const key of own.filter((one) => !before.includes(one)))
+    for (const key of added.filter((one) => !before.includes(one)))
       await (await archive()).notes.add(topic, key)
     return readKeys()
   }
@@ -42,13 +43,18 @@ export async function openOwners({ variables, audience, trust, archive, breakGla
     answered(reading).catch((error: Error) =>
       breakGlass && error instanceof StoreError ? [] : Promise.reject(error),
     )
-  const listed = await orNone(register())
+  const listed = await orNone(register(own))
   const keys = new Set([...own, ...listed])
   return {
     trust,
     file: inState,
     /** The same for all workers that share the audit log. Undefined if it could not be read. */
     group: listed[0] && digestOf({ key: listed[0] }).slice(0, 8),
+    /** Replaces a key file that has been deleted, so that the owner can confirm what arrived unsigned. Throws `StoreError`. */
+    async replaceLostKeys(): Promise<void> {
+      const fresh = [orElse(() => keyIn(inState)) ?? [], keysInHome()].flat().filter((key) => !keys.has(key))
+      if (fresh.length > 0) for (const key of [...fresh, ...(await orNone(register(fresh)))]) keys.add(key)
+    },
     /** Throws `StoreError` only for a key that this worker has not seen. */
     async haveSigned(statement: SignedStatement, signature: Signature | undefined): Promise<boolean> {
       if (signature === undefined) return false

@@ -53,6 +53,10 @@ test('what is said counts, relative to where it is said', () => {
   })
 })
 
+test('QUORATE_OWNER is refused with its upgrade step', () => {
+  expect(() => readConfiguration({ ...home, QUORATE_OWNER: 'ed25519:a' })).toThrow('in CHANGELOG.md')
+})
+
 test('an API key switches TLS on, as with every tool of Temporal', () => {
   expect(readConfiguration({ ...home, TEMPORAL_API_KEY: 'key' }).temporal).toMatchObject({
     apiKey: 'key',

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { bareAddress, endpointOf, pageUrl } from '../../dsl/util/address.ts'
 import { durationHint, parseDuration } from '../../dsl/util/duration.ts'
 import { quorateHome } from '../../disk/home.ts'
-import { trustLevels } from '../../dsl/policy/owner.ts'
+import { ownerStep, trustLevels } from '../../dsl/policy/owner.ts'
 import { cloudUi } from '../../views/pages/run-page.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
@@ -126,6 +126,8 @@ const settings = z.object({
       error: ({ input }) => `QUORATE_TRUST is "${String(input)}", but must be everyone, owner or unset.`,
     })
     .optional(),
+  // Ignoring it would silently let in callers whom it kept out.
+  QUORATE_OWNER: z.never({ error: `QUORATE_OWNER is no longer supported. ${ownerStep}` }).optional(),
   QUORATE_ALERTS: z.string().optional(),
   QUORATE_STATE: z.string().optional(),
   QUORATE_AUDIT: z.string().optional(),

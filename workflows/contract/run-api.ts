@@ -56,6 +56,8 @@ export interface UpdateArgument {
   readonly signature?: Signature
   /** The signature of a worker's owner. */
   readonly owner?: Signature
+  /** Set if the owner confirms someone else's decision. The signature then says nothing about the name in `by`. */
+  readonly relayed?: true
   /** A copy of `Waiting.covers`, so that the signed data includes what is being approved. */
   readonly covers?: Covered
   /** Approves without other approvers. Requires an emergency role, a personal key and a comment. */

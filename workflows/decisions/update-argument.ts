@@ -85,6 +85,7 @@ const fields: Readonly<Record<keyof UpdateArgument, FieldRule>> = {
   door: textField(100),
   signature: signatureField,
   owner: signatureField,
+  relayed: { wanted: 'true or omitted', accepts: (value) => value === true },
   covers: {
     wanted: "the object of the same name from the run's status",
     accepts: (value) => isRecord(value) && JSON.stringify(value).length <= 20_000,

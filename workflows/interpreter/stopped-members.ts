@@ -29,7 +29,7 @@ export function stoppedFailure(stopped: readonly WatchedMember[], run: string): 
   const lines = [
     ...firstLines(stopped.map(stoppedText), mostNamed, (rest) => `The same applies to ${rest} more.`),
     `To find the cause, run ${listed([...new Set(inspections)], mostNamed)}.`,
-    `Bring ${them} back, then run \`quorate retry ${run}\`. To go on without ${them}, run \`quorate skip ${run}\`.`,
+    `Bring ${them} back, then run \`quorate retry ${run}\`. \`quorate skip ${run}\` skips only this check: the next change still runs, and can cost quorum.`,
     'A step that is meant to stop a member needs host.run.disrupt or "effect: disrupt". See "Declare the steps that stop a member" in CHANGELOG.md.',
   ]
   return refused(memberStopped, lines.join('\n'))

@@ -49,7 +49,12 @@ export async function observeMembers(
     if ((isAwaited && waitedMs < patienceMs) || (isUnsettled && waitedMs < electionMs)) continue
     // Without a host, nothing suggests that the change concerns a member that is already in trouble.
     const exposed = inReach.filter(({ serves }) => (next?.length === 0 ? serves === 'yes' : serves !== 'no'))
-    return { members: members.map(reported), exposed: exposed.map(reported) }
+    // A command can reach other hosts. One that repairs a member which is down is left alone.
+    const { cluster: locked } = context.run
+    const peers = exposed.some(({ cluster }) => cluster === locked)
+      ? members.filter((one) => one.cluster === locked && one.serves === 'yes' && !exposed.includes(one))
+      : []
+    return { members: members.map(reported), exposed: [...exposed, ...peers].map(reported) }
   }
 }
 
