@@ -18,6 +18,8 @@ const { code } = await bundleWorkflowCode({
   webpackConfigHook: (config) => ({
     ...config,
     context: root,
+    // Stack traces need only the positions. The sources would double the file.
+    devtool: 'inline-nosources-source-map',
     output: {
       ...config.output,
       devtoolModuleFilenameTemplate: ({ resourcePath }: { resourcePath: string }) =>
