@@ -10,6 +10,9 @@ export interface ObservedMember {
   readonly serves: ServingState
   /** The runbook that diagnoses the cluster. */
   readonly inspection: string
+  readonly responds?: boolean
+  /** Set for an exposed member whose own host is not changed. */
+  readonly indirect?: true
 }
 
 /** A member as it was before a change. */

@@ -87,6 +87,12 @@ afterAll(async () => {
   rmSync(own, { recursive: true, force: true })
 })
 
+function startOnCluster(name: string, steps: readonly string[]): Promise<Started> {
+  const head = `runbook: 1\nname: ${name}\ntitle: T\ninputs: { cluster: { type: cluster } }`
+  writeFileSync(join(own, `${name}.yaml`), `${head}\nsteps: [${steps.join()}]\n`)
+  return startRun(world.connection, name, { cluster: 'demo' })
+}
+
 async function abort(run: Started): Promise<string> {
   await decide(run, 'abort')
   return failureMessage(run)
@@ -116,17 +122,23 @@ test("a change that stops another host's member pauses a run on the cluster", as
   const steps = [`h3, run: ['${stop}']`, `h2, run: [touch, '${own}/went-on']`].map(
     (rest) => `{ uses: host.run.change, with: { host: ${rest} } }`,
   )
-  writeFileSync(
-    join(own, 'hop.yaml'),
-    `runbook: 1\nname: hop\ntitle: T\ninputs: { cluster: { type: cluster } }\nsteps: [${steps.join()}]\n`,
-  )
-  const run = await startRun(world.connection, 'hop', { cluster: 'demo' })
+  const run = await startOnCluster('hop', steps)
   const waiting = await waitingOf(run)
   expect(waiting.failure.message).toMatch(/^etcd-1 on h1 stopped serving after "h3/)
   expect(questionView(waiting).choices).toContainEqual(
     expect.objectContaining({ kind: 'skip', isDangerous: true }),
   )
   expect(existsSync(join(own, 'went-on'))).toBe(false)
+  await abort(run)
+})
+
+test('a member that only loses its quorum is not listed as stopped', async () => {
+  const steps = hosts.map((host) => `{ uses: host.run.change, with: { host: ${host}, run: etcd-stop } }`)
+  const run = await startOnCluster('stops', steps)
+  await waitingOf(run)
+  await decide(run, 'skip')
+  await until('the second pause', async () => (await waitingOf(run)).ask === 2)
+  expect((await statusOf(run)).down?.map(({ member }) => member).toSorted()).toEqual(['etcd-1', 'etcd-2'])
   await abort(run)
 })
 

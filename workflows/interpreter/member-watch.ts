@@ -192,7 +192,9 @@ export class MemberWatch implements Watch {
       // A parallel branch has changed the member since the observation began.
       if (!before.some((seen) => isSameChange(seen, one))) return [one]
       const isAsked = changed.some((asked) => isSameMember(asked, one))
-      const now = members.find((seen) => isSameMember(seen, one))?.serves
+      const { serves, responds } = members.find((seen) => isSameMember(seen, one)) ?? {}
+      // A member on another host that still responds has not been stopped. It may only have lost its quorum.
+      const now = one.indirect && responds && serves === 'no' ? 'unhealthy' : serves
       if (now === undefined) return isAsked ? [] : [one]
       if (now !== 'yes' && hasStopped(one.serves, now)) return [isAsked ? { ...one, found: now } : one]
       const { found: _found, accepted: _accepted, ...serving } = one
@@ -277,7 +279,8 @@ export class MemberWatch implements Watch {
 
   #keep(members: readonly WatchedMember[], hosts = this.#run.memory.watch?.hosts ?? []): void {
     this.#run.memory.watch = { members, hosts }
-    this.#ports.show(members.filter(({ found }) => found).map(asDown))
+    const down = members.filter(({ found, indirect }) => found && !(indirect && found === 'unhealthy'))
+    this.#ports.show(down.map(asDown))
   }
 }
 

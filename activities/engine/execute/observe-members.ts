@@ -54,7 +54,7 @@ export async function observeMembers(
     const peers = exposed.some(({ cluster }) => cluster === locked)
       ? members.filter((one) => one.cluster === locked && one.serves === 'yes' && !exposed.includes(one))
       : []
-    return { members: members.map(reported), exposed: [...exposed, ...peers].map(reported) }
+    return { members, exposed: [...exposed, ...peers.map((one) => ({ ...one, indirect: true as const }))] }
   }
 }
 
@@ -68,10 +68,6 @@ function clustersOf({ inventory, run }: ActionContext, hosts: ObserveRequest['ne
   )
 }
 
-type SeenMember = ObservedMember & { readonly responds: boolean }
-
-const reported = ({ responds: _responds, ...member }: SeenMember): ObservedMember => member
-
 async function observeCluster(environment: Pick<Environment, 'kinds'>, context: ActionContext, name: string) {
   const cluster = clusterNamed(context.inventory, name)
   const { inspect: inspection } = systemOf(cluster).runbooks
@@ -84,7 +80,7 @@ async function observeCluster(environment: Pick<Environment, 'kinds'>, context: 
   } catch {
     context.signal.throwIfAborted()
   }
-  const members = Object.entries(cluster.members).map(([member, host]): SeenMember => {
+  const members = Object.entries(cluster.members).map(([member, host]): ObservedMember => {
     const status = statuses.find((one) => one.name === member)
     return {
       cluster: name,
