@@ -151,15 +151,15 @@ async function readTools(host: EtcdHost) {
   ])
   const canBump =
     (installed !== '' && compareVersions(installed, '3.5.10') >= 0) ||
-    /--bump-revision|^no tool$/m.test(
+    /--bump-revision|^$/.test(
       await readOutput(remote, 'The help of the restore tool', helpScript, [layout.binDir]),
     )
   return { etcdVersion: oldest([next, installed].filter(Boolean)), cannotBump: canBump ? [] : [remote.name] }
 }
 
-/** A host without a tool restores nothing: a plan has yet to install one there, and a run fails while it stages. */
+/** Prints nothing if there is no tool. A plan has yet to install one then, and a run fails while it stages. */
 const helpScript = `if [ -x "$1/etcdutl" ]; then tool=etcdutl; else tool=etcdctl; fi
-[ -x "$1/$tool" ] || exec echo no tool
+[ -x "$1/$tool" ] || exit 0
 ETCDCTL_API=3 "$1/$tool" snapshot restore --help 2>&1`
 
 /** The output of the last successful verification on each host. */
