@@ -1,6 +1,7 @@
 import { secrets } from '../common/redact/secrets.ts'
 import { textDifference } from '../common/text-difference.ts'
-import { type PresentFile, sha256Of } from './file-state.ts'
+import { type PresentFile } from './file-state.ts'
+import { sha256Of } from '../common/sha256.ts'
 
 export interface WantedFile {
   readonly content: string

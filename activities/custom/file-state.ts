@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto'
 import { ActionError } from '../common/failure.ts'
 import { shellScript } from '../common/shell-script.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
+import { sha256Of } from '../common/sha256.ts'
 
 /** The maximum file size, in bytes, that `file.write` writes and that a plan compares. */
 export const longestFile = 256 * 1024
@@ -28,8 +28,6 @@ export interface FileState {
   readonly writtenByRun: boolean
   readonly writtenByStep: boolean
 }
-
-export const sha256Of = (text: string): string => createHash('sha256').update(text).digest('hex')
 
 /**
  * Returns the directory for saving the original file. The copy is not stored next to the file, because many programs

@@ -6,7 +6,6 @@ import { lineOf } from '../etcd/backup/snapshot-script.ts'
 import { attempt } from '../common/failure.ts'
 import { clusterNamed, memberOn } from '../common/look-up.ts'
 import { layoutOn } from '../etcd/client/look-up.ts'
-import { findData } from '../etcd/data/preconditions.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { compareLogEnds, logEnd } from '../etcd/host/data-directories.ts'
 import { externalWalDir } from '../etcd/host/names.ts'
@@ -26,6 +25,7 @@ import { shellScript } from '../common/shell-script.ts'
 import { problemsOf } from '../common/problems.ts'
 import { type EtcdHost, etcdHost } from '../etcd/host/etcd-host.ts'
 import { clientUrl } from '../../dsl/etcd/layout.ts'
+import { findData } from '../etcd/host/find-data.ts'
 
 const mostKeys = 5000
 const limitMs = 60 * 60_000

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { constants, open } from 'node:fs/promises'
 import { dirname } from 'node:path/posix'
 import { Readable } from 'node:stream'
@@ -64,9 +63,6 @@ export const pathIn = (directory: string, name: string): string =>
   directory === '' ? name : `${directory}/${name}`
 
 export const directoryOf = (path: string): string => (path.includes('/') ? dirname(path) : '')
-
-export const sha256Of = (content: Buffer | string): string =>
-  createHash('sha256').update(content).digest('hex')
 
 /** Reads a file into memory. Throws `ActionError` if it is larger than `mostBytes`. */
 export async function readWhole(files: ReadableFiles, path: string, mostBytes: number): Promise<Buffer> {

@@ -7,11 +7,12 @@ import { attempt } from '../../common/failure.ts'
 import type { Keyspace } from '../client/keyspace.ts'
 import { type ClusterScope, etcdHost } from '../host/etcd-host.ts'
 import { decryption, encryption } from './age.ts'
-import { hostFiles, readWhole, sha256Of } from './files.ts'
+import { hostFiles, readWhole } from './files.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { yes } from '../../common/answer.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { Precondition } from '../../engine/action/action.ts'
+import { sha256Of } from '../../common/sha256.ts'
 
 /** k3s and RKE2 keep their CA keys in etcd, encrypted with the server token. A restore on new servers needs it. */
 

@@ -18,8 +18,8 @@ import { shellScript } from '../../common/shell-script.ts'
 import { hex32, lineOf, snapshotFacts } from './snapshot-script.ts'
 import { pipeTo } from '../../host/ssh/streams.ts'
 import { streamOf } from './unpack.ts'
-import { sha256Of } from './files.ts'
 import { clientUrl } from '../../../dsl/etcd/layout.ts'
+import { sha256Of } from '../../common/sha256.ts'
 
 /** A verified snapshot on the host that took it. */
 export type TakenSnapshot = Awaited<ReturnType<typeof takeSnapshot>>

@@ -8,7 +8,7 @@ import { type EtcdHost, runScript } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { sha256Of } from '../backup/files.ts'
+import { sha256Of } from '../../common/sha256.ts'
 
 /** The inputs that specify where the certificates are. */
 type PkiPlaces = Readonly<Record<'pki' | 'pkiFrom', string>>

@@ -1,8 +1,9 @@
 import { unzipSync, zipSync } from 'fflate'
 import { ActionError } from '../../common/failure.ts'
 import { inOrder } from '../../common/in-order.ts'
-import { pathIn, readWhole, sha256Of, type StoredFiles } from '../backup/files.ts'
+import { pathIn, readWhole, type StoredFiles } from '../backup/files.ts'
 import { byBeginning, type ChangeSegment, maxSegmentBytes, segmentName, parseSegmentName } from './piece.ts'
+import { sha256Of } from '../../common/sha256.ts'
 
 /** An archive is a zip file of segments exactly as they were stored, so merging segments needs no decryption key. */
 

@@ -4,9 +4,9 @@ import { z } from 'zod'
 import { jsonIn } from '../../common/as-json.ts'
 import { collect } from '../../common/in-order.ts'
 import type { Transform } from '../backup/age.ts'
-import { sha256Of } from '../backup/files.ts'
 import { streamOf } from '../backup/unpack.ts'
 import type { WatchedRevision } from '../client/watch.ts'
+import { sha256Of } from '../../common/sha256.ts'
 
 /**
  * A segment (`ChangeSegment`) is a file holding the changes for a range of revisions. See docs/reference/backup-storage.md for

@@ -10,7 +10,6 @@ import {
   activationWords,
   closed,
   copyVerified,
-  findData,
   findFormerData,
   freeForCopy,
   freeForFormer,
@@ -18,6 +17,7 @@ import {
   oneAside,
 } from './preconditions.ts'
 import { type OnHost, etcdHost, runScript } from '../host/etcd-host.ts'
+import { findData } from '../host/find-data.ts'
 
 /** All four actions rename a data directory on a host. */
 const renames = {

@@ -11,8 +11,9 @@ import { isClosed } from '../host/data-directories.ts'
 import { externalWalDir, whyNotAlike } from '../host/names.ts'
 import { findStaging } from '../host/places.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
-import { stoppingActions, findData } from './preconditions.ts'
+import { stoppingActions } from './preconditions.ts'
 import { etcdHost } from '../host/etcd-host.ts'
+import { findData } from '../host/find-data.ts'
 
 type Ends = Readonly<Record<'cluster' | 'from' | 'to', string>>
 type Source = Omit<Ends, 'to'>

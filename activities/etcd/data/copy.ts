@@ -18,10 +18,10 @@ import { findStaging } from '../host/places.ts'
 import { sealedSegments } from '../host/wal-sealed.ts'
 import { logsAlike, sourceClosed, sourceUsable, targetUsable } from './copy-preconditions.ts'
 import { databaseFile, hasDatabase, receiveDatabase, type CopyEnds } from './database.ts'
-import { sha256Of } from '../backup/files.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { askStatus } from '../backup/member-status.ts'
 import { tagOf } from '../backup/snapshot.ts'
+import { sha256Of } from '../../common/sha256.ts'
 
 export const copy = defineAction({
   name: 'dir.copy',

@@ -1,12 +1,13 @@
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
-import { readDataDirectories, isClosed } from '../host/data-directories.ts'
-import { asidePrefix, moveWords, stagingSuffix, suffixOf } from '../host/names.ts'
+import { isClosed } from '../host/data-directories.ts'
+import { moveWords, stagingSuffix, suffixOf } from '../host/names.ts'
 import { freeScript, movableScript, verifiedScript } from '../host/scripts.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { type OnHost, etcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
+import { findData } from '../host/find-data.ts'
 
 const inputs = ['cluster', 'host']
 
@@ -110,18 +111,6 @@ export async function findFormerData(asked: Former, context: ActionContext) {
 
 export const severalAside = (host: string, aside: readonly string[]): string =>
   `This run has moved several directories aside on ${host}: ${aside.join(', ')}. Specify the correct one in the "path" input of dir.restore.`
-
-/** Returns the data directories on a host. `aside` lists the paths that this run has moved aside. */
-export async function findData(asked: OnHost, context: ActionContext) {
-  const { remote: host, layout } = etcdHost(asked, context)
-  const { dataDir } = layout
-  const dirs = await readDataDirectories(host, layout)
-  const prefix = asidePrefix(context.run)
-  const aside = dirs.aside
-    .map(({ path }) => path)
-    .filter((path) => suffixOf(dataDir, path).startsWith(prefix))
-  return { host, layout, dataDir, dirs, aside }
-}
 
 /** Returns the file that records which run's copy is active. */
 export const activationNote = ({ workDir }: RemoteHost, dataDir: string): string =>

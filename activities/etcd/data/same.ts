@@ -2,12 +2,13 @@ import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { findData, severalAside } from './preconditions.ts'
+import { severalAside } from './preconditions.ts'
 import { databaseFile } from './database.ts'
 import { type DataLayout, externalWalDir, logOf } from '../host/names.ts'
 import { digestsScript } from '../host/scripts.ts'
 import { readOutput } from '../host/ask.ts'
 import { etcdHost } from '../host/etcd-host.ts'
+import { findData } from '../host/find-data.ts'
 
 export const same = defineAction({
   name: 'dir.same',

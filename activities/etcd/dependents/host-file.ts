@@ -8,8 +8,8 @@ import { shellScript } from '../../common/shell-script.ts'
 import { askScript } from '../host/ask.ts'
 import type { ChangeOnHost } from './outcome.ts'
 import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
-import { sha256Of } from '../backup/files.ts'
 import { removeArgv } from '../../host/files/shell-functions.ts'
+import { sha256Of } from '../../common/sha256.ts'
 
 /** Another program's configuration file on a host. */
 export interface FilePlace {

@@ -77,3 +77,11 @@ for directory; do tell "$word" "$directory" || exit 1; done`
   if (exited.code === 0 && lines.length === asked.length) return lines
   throw new ActionError(`Could not read ${asked.join(' and ')} on ${host.name}: ${whyFailed(exited)}.`)
 }
+
+/**
+ * Returns this run's subdirectory of a host's work directory. `snapshot.discard` removes it with all its files. The
+ * path includes the host name because several inventory hosts can be the same machine.
+ */
+export function receivedDirectory(host: RemoteHost, { run }: { readonly run: RunIdentity }): string {
+  return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
+}

@@ -9,7 +9,7 @@ import { keptSuffix, stagedSuffix, tlsFlags, tlsUses } from './certificate-setti
 import { readNewFiles, readTlsPaths } from './new-files.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
-import { sha256Of } from '../backup/files.ts'
+import { sha256Of } from '../../common/sha256.ts'
 
 const input = onHostInput.extend({
   settings: z

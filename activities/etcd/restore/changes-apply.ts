@@ -20,9 +20,9 @@ import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { programsInstalled, roomForScratch } from './preconditions.ts'
 import { replay, type Replayed } from './replay.ts'
 import { scratchLimitMs, withScratchEtcd } from './scratch.ts'
-import { receivedDirectory } from './received-copies.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { problemsOf } from '../../common/problems.ts'
+import { receivedDirectory } from '../host/places.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster that the backup belongs to'),

@@ -2,7 +2,6 @@ import type { Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { findData } from '../data/preconditions.ts'
 import { etcdHost, type OnHost, type EtcdHost } from '../host/etcd-host.ts'
 import { hasData } from '../host/data-directories.ts'
 import { externalWalDir } from '../host/names.ts'
@@ -15,6 +14,7 @@ import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { askScript } from '../host/ask.ts'
 import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
+import { findData } from '../host/find-data.ts'
 
 const inputs = ['cluster', 'host']
 

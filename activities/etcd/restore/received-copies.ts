@@ -6,14 +6,7 @@ import { plainName } from '../../host/files/shell-functions.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { hostFiles } from '../backup/files.ts'
-
-/**
- * Returns this run's subdirectory of a host's work directory. `snapshot.discard` removes it with all its files. The
- * path includes the host name because several inventory hosts can be the same machine.
- */
-export function receivedDirectory(host: RemoteHost, { run }: Pick<ActionContext, 'run'>): string {
-  return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
-}
+import { receivedDirectory } from '../host/places.ts'
 
 /** Returns the directory for the run's snapshot after its leases have been replaced. */
 export const editedDirectory: typeof receivedDirectory = (host, context) =>

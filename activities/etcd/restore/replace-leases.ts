@@ -22,10 +22,11 @@ import { newLease, readLeasedData, replaceLeases } from '../leases/replace.ts'
 import { type KnownServers, knownServers } from '../patroni/hold.ts'
 import { dataLoss, loss } from './data-loss.ts'
 import { programsInstalled, roomForScratch, runbookForLoss } from './preconditions.ts'
-import { editedDirectory, receivedDirectory } from './received-copies.ts'
+import { editedDirectory } from './received-copies.ts'
 import { type ScratchEtcd, scratchLimitMs, withScratchEtcd } from './scratch.ts'
 import { spread } from './snapshot-distribute.ts'
 import { memberData, survivorStopped } from './survivor-preconditions.ts'
+import { receivedDirectory } from '../host/places.ts'
 
 export const replacedLeases = z.strictObject({
   census: leaseCensus.describe('The leased keys and the Patroni clusters in the data'),

@@ -16,7 +16,6 @@ import { EtcdError } from '../client/errors.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { tokenKeeper } from '../client/token.ts'
 import type { MemberDialer } from '../client/way.ts'
-import { receivedDirectory } from './received-copies.ts'
 import type { Alarm } from '../client/answers.ts'
 import { AlarmAction } from 'etcd3'
 import { memberOn } from '../../common/look-up.ts'
@@ -27,7 +26,7 @@ import {
   type OneTimeCertificate,
 } from './one-time-certificate.ts'
 import { countingRequests, discardedAdvice, inPlaceAdvice, whyUnproven } from './proof.ts'
-import { findScratch } from '../host/places.ts'
+import { findScratch, receivedDirectory } from '../host/places.ts'
 import { clientUrl, type EtcdLayout } from '../../../dsl/etcd/layout.ts'
 
 /** A temporary etcd started from a snapshot. It is not a cluster member, so changes to it are not audited. */

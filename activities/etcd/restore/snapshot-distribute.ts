@@ -28,19 +28,14 @@ import { waitForAll } from '../../common/on-every-host.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findSnapshot, type NamedSnapshot, unknownAbout, manifestViews } from './named-snapshot.ts'
-import {
-  noteSent,
-  readSent,
-  receivedDirectory,
-  survivorSnapshot,
-  editedDirectory,
-} from './received-copies.ts'
+import { noteSent, readSent, survivorSnapshot, editedDirectory } from './received-copies.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-stage.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { askScript, succeeds } from '../host/ask.ts'
 import { revokeKeyFor } from '../../host/copy/copy-key.ts'
 import type { EtcdLayout } from '../../../dsl/etcd/layout.ts'
+import { receivedDirectory } from '../host/places.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),

@@ -1,7 +1,7 @@
 import type { Precondition } from '../../engine/action/action.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
-import { findData, stoppingActions } from '../data/preconditions.ts'
+import { stoppingActions } from '../data/preconditions.ts'
 import { type OnHost, type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { isClosed } from '../host/data-directories.ts'
 import { externalWalDir } from '../host/names.ts'
@@ -11,6 +11,7 @@ import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { isThrowawayNoted } from './throwaway.ts'
 import { askScript } from '../host/ask.ts'
+import { findData } from '../host/find-data.ts'
 
 const inputs = ['cluster', 'host']
 
