@@ -26,7 +26,7 @@ const {
   policyJsonSchema,
   runbookJsonSchema,
 } = await import('../dist/dsl/schemas/json-schema.js')
-const { findingsPage } = await import('../dist/activities/etcd/messages/page.js')
+const { findingsPage } = await import('../dist/activities/etcd/findings/page.js')
 const { testJsonSchema } = await import('../dist/runbook-tests/test-json-schema.js')
 
 const runbooks = await findRunbooks([ownRunbooks()], catalogue)

@@ -7,7 +7,7 @@ import { afterAll, describe, expect, test } from '@jest/globals'
 import { shellScript } from '../activities/common/shell-script.ts'
 import { hashesArgv, hashesInput, parseHashes } from '../activities/host/copy/copy-hashes.ts'
 import { blockBytes, type ManifestEntry } from '../activities/host/copy/copy-manifest.ts'
-import { logEnd } from '../activities/etcd/host/data-directories.ts'
+import { logEnd } from '../activities/etcd/access/host/data-directories.ts'
 import type { RemoteHost } from '../activities/host/ssh/remote-host.ts'
 
 // Some scripts use Python if a host has it. They must give the same results without it.
@@ -50,7 +50,7 @@ describe.each(hasPython ? ['with', 'without'] : ['without'])('%s Python', (way) 
       writeFileSync(join(root, 'snapshot'), bytes)
       // These bytes are not a database, so etcdutl is stubbed out. test/process/backup.full.test.ts uses real
       // snapshots.
-      const snapshotFunctions = shellScript('etcd/backup/snapshot-functions.sh')
+      const snapshotFunctions = shellScript('etcd/access/database/snapshot-functions.sh')
       const own = 'snapshot_status() { echo {}; }'
       return run(
         ['sh', '-c', `${snapshotFunctions}${own}; verify_snapshot "$0"`, join(root, 'snapshot')],

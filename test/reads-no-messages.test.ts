@@ -10,12 +10,12 @@ const root = resolve(__dirname, '..')
 
 /** The files that read the messages of another program. */
 const readsOthers: Readonly<Record<string, string>> = {
-  'activities/etcd/backup/s3-remove.ts': 'the S3 server',
-  'activities/etcd/client/token.ts': 'etcd',
-  'activities/etcd/config/refused-settings.ts': 'etcd',
-  'activities/etcd/managers/exit-cause.ts': 'etcd',
-  'activities/etcd/observe/next-start.ts': 'etcd, about an address that it cannot listen on',
-  'activities/etcd/observe/running.ts': 'etcd',
+  'activities/etcd/backup/snapshots/s3-remove.ts': 'the S3 server',
+  'activities/etcd/access/client/token.ts': 'etcd',
+  'activities/etcd/config/files/refused-settings.ts': 'etcd',
+  'activities/etcd/access/managers/exit-cause.ts': 'etcd',
+  'activities/etcd/diagnosis/observe/next-start.ts': 'etcd, about an address that it cannot listen on',
+  'activities/etcd/diagnosis/observe/running.ts': 'etcd',
   'activities/host/ssh/connection.ts': 'sshd',
   'activities/host/ssh/login.ts': 'ssh2',
   'activities/host/ssh/ssh2-login.ts': 'ssh2',
@@ -31,8 +31,9 @@ const readsOthers: Readonly<Record<string, string>> = {
 
 /** The files that read Quorate's own text, each with the reason why there is no alternative. */
 const readsOwn: Readonly<Record<string, string>> = {
-  'activities/etcd/inspect/supposed-inspection.ts': 'released tests of runbooks give only the frozen texts',
-  'activities/etcd/discover/remarks.ts': 'shortens a message beside its host, and decides nothing',
+  'activities/etcd/quorum/status/supposed-inspection.ts':
+    'released tests of runbooks give only the frozen texts',
+  'activities/etcd/diagnosis/discover/remarks.ts': 'shortens a message beside its host, and decides nothing',
   'chatops/message/run-message.ts': 'translates a command line for the chat',
   'dsl/program/named-command.ts': 'reads command lines, also from YAML messages, and only adds a caveat',
   'worker/alerts/silences.ts': 'Alertmanager keeps only the comment of a silence, so its form is frozen',

@@ -20,9 +20,9 @@ const longest = [
   'test/process/ui.',
   'test/process/clients.',
   'test/',
-  'activities/etcd/guard/member-change.',
+  'activities/etcd/quorum/guards/member-change.',
   'activities/host/copy/',
-  'activities/etcd/service/move.',
+  'activities/etcd/operations/service/move.',
   'workflows/interpreter/interpreter.property.',
 ]
 

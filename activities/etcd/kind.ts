@@ -1,14 +1,14 @@
 import { membersIn } from '../../dsl/inventory/member-status.ts'
 import type { ClusterKind } from '../engine/action/kind.ts'
-import { guardDisruption, guardDataCopy } from './guard/guard.ts'
-import { guardQuorumLost } from './guard/quorum-lost.ts'
-import { readClusterSnapshot } from './inspect/fingerprint.ts'
-import { inspectCluster } from './inspect/inspect.ts'
-import type { Inspection } from './inspect/inspection.ts'
-import { observeWithHistory } from './survey/survey.ts'
-import { diagnose } from './rules/diagnose.ts'
-import { askingEachHostOnce } from './observe/observe.ts'
-import { sshLine } from './survey/ssh-line.ts'
+import { guardDisruption, guardDataCopy } from './quorum/guards/guard.ts'
+import { guardQuorumLost } from './quorum/guards/quorum-lost.ts'
+import { readClusterSnapshot } from './quorum/status/fingerprint.ts'
+import { inspectCluster } from './quorum/status/inspect.ts'
+import type { Inspection } from './quorum/status/inspection.ts'
+import { observeWithHistory } from './diagnosis/report/survey.ts'
+import { diagnose } from './diagnosis/rules/diagnose.ts'
+import { askingEachHostOnce } from './diagnosis/observe/observe.ts'
+import { sshLine } from './diagnosis/report/ssh-line.ts'
 
 /** The built-in cluster kind. */
 export const etcdKind: ClusterKind = {

@@ -6,10 +6,10 @@ import { readInventoryDirectory } from '../../dsl/inventory/inventory-file.ts'
 import { mapValues } from '../../dsl/util/json.ts'
 import type { Action } from '../engine/action/action.ts'
 import { workerFiles } from '../engine/execute/worker-files.ts'
-import { inventoryAddress } from '../etcd/readdress/inventory-address.ts'
+import { inventoryAddress } from '../etcd/operations/readdress/inventory-address.ts'
 import { inventoryAdd, inventoryRemove } from './members.ts'
 import { inventoryMove } from './move.ts'
-import { inventoryScheme } from '../etcd/reconfigure/set-scheme.ts'
+import { inventoryScheme } from '../etcd/operations/reconfigure/set-scheme.ts'
 
 const files = {
   'defaults.yaml': 'inventory: 1\ndefaults: { etcd: { scheme: https } }\n',

@@ -10,8 +10,8 @@
 # The two included files provide more functions and set `folder` and `store`. The manifest of a stopped component is
 # kept in `store` under its original name, like the manifest of a stopped etcd.
 
-. ../etcd/config/manifest-functions.sh
-. ../etcd/managers/pod-end.sh
+. ../etcd/config/files/manifest-functions.sh
+. ../etcd/access/managers/pod-end.sh
 
 shift
 

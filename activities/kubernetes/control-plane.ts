@@ -5,12 +5,12 @@ import type { ActionContext } from '../engine/action/action.ts'
 import { type Answer, unknown, unlessProblems } from '../common/answer.ts'
 import { ActionError, RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
-import { hostsOf } from '../etcd/client/pool.ts'
+import { hostsOf } from '../etcd/access/client/pool.ts'
 import { shellScript } from '../common/shell-script.ts'
 import { type RemoteCommand, type RemoteHost, whyFailed } from '../host/ssh/remote-host.ts'
-import { podManifestOf } from '../etcd/managers/static-pod.ts'
+import { podManifestOf } from '../etcd/access/managers/static-pod.ts'
 import { jobKey } from '../engine/action/job-key.ts'
-import type { OnHost } from '../etcd/host/etcd-host.ts'
+import type { OnHost } from '../etcd/access/host/etcd-host.ts'
 
 /** The control plane components other than etcd, in startup order. */
 export const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const

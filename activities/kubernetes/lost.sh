@@ -17,9 +17,9 @@
 # Kubernetes compacts its history every few minutes, so deletions must be inferred: a key was deleted if it came from
 # the restored snapshot but is missing from the old data.
 
-. ../etcd/backup/login-function.sh
-. ../etcd/restore/throwaway-functions.sh
-. ../etcd/restore/copy-directory-function.sh
+. ../etcd/access/host/login-function.sh
+. ../etcd/access/temporary/throwaway-functions.sh
+. ../etcd/access/temporary/copy-directory-function.sh
 
 data=$1 copy=$2 name=$3 log=$4 after=$5 most=$6 skipped=$7
 shift 7

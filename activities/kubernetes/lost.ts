@@ -1,16 +1,16 @@
 import { z } from 'zod'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
-import { prepareEtcdctl, loginReadable } from '../etcd/backup/etcdctl-access.ts'
-import { lineOf } from '../etcd/backup/snapshot-script.ts'
+import { prepareEtcdctl, loginReadable } from '../etcd/backup/snapshots/etcdctl-access.ts'
+import { lineOf } from '../etcd/access/database/snapshot-script.ts'
 import { attempt } from '../common/failure.ts'
 import { clusterNamed, memberOn } from '../common/look-up.ts'
-import { layoutOn } from '../etcd/client/look-up.ts'
-import { hostsOf } from '../etcd/client/pool.ts'
-import { compareLogEnds, logEnd } from '../etcd/host/data-directories.ts'
-import { externalWalDir } from '../etcd/host/names.ts'
-import { findScratch } from '../etcd/host/places.ts'
-import { runThrowaway } from '../etcd/restore/throwaway.ts'
+import { layoutOn } from '../etcd/access/client/look-up.ts'
+import { hostsOf } from '../etcd/access/client/pool.ts'
+import { compareLogEnds, logEnd } from '../etcd/access/host/data-directories.ts'
+import { externalWalDir } from '../etcd/access/host/names.ts'
+import { findScratch } from '../etcd/access/host/places.ts'
+import { runThrowaway } from '../etcd/access/temporary/throwaway.ts'
 import {
   type LaterKey,
   lostObject,
@@ -23,9 +23,9 @@ import {
 } from './objects.ts'
 import { shellScript } from '../common/shell-script.ts'
 import { problemsOf } from '../common/problems.ts'
-import { type EtcdHost, etcdHost } from '../etcd/host/etcd-host.ts'
+import { type EtcdHost, etcdHost } from '../etcd/access/host/etcd-host.ts'
 import { clientUrl } from '../../dsl/etcd/layout.ts'
-import { findData } from '../etcd/host/find-data.ts'
+import { findData } from '../etcd/access/host/find-data.ts'
 
 const mostKeys = 5000
 const limitMs = 60 * 60_000

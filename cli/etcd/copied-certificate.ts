@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { InputError } from '../../activities/common/failure.ts'
-import type { CertificateOnHost } from '../../activities/etcd/discover/client-certificate.ts'
-import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
+import type { CertificateOnHost } from '../../activities/etcd/diagnosis/discover/client-certificate.ts'
+import type { OpenDiscovery } from '../../activities/etcd/diagnosis/discover/discover.ts'
 import { makeDirectory, replaceFile } from '../../disk/durable.ts'
 
 /** A client certificate on a host, and the files next to the inventory that it is copied to. */

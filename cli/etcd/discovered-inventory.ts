@@ -4,7 +4,10 @@ import { homedir } from 'node:os'
 import { dirname, resolve } from 'node:path'
 import { InputError } from '../../activities/common/failure.ts'
 import { encodedLike, readText } from '../../activities/common/text-file.ts'
-import { type FoundInventory, inventoryWith } from '../../activities/etcd/discover/found-inventory.ts'
+import {
+  type FoundInventory,
+  inventoryWith,
+} from '../../activities/etcd/diagnosis/discover/found-inventory.ts'
 import { withContent } from '../../dsl/inventory/inventory-content.ts'
 import { rootOf } from '../../dsl/inventory/inventory-edit.ts'
 import { readInventory } from '../../dsl/inventory/inventory-file.ts'

@@ -1,8 +1,12 @@
 import { resolve } from 'node:path'
-import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
-import { discoverEndpoints, endpointsIn, isEndpoint } from '../../activities/etcd/discover/endpoints.ts'
-import { isRejection } from '../../activities/etcd/inspect/serving.ts'
-import { EtcdError } from '../../activities/etcd/client/errors.ts'
+import type { OpenDiscovery } from '../../activities/etcd/diagnosis/discover/discover.ts'
+import {
+  discoverEndpoints,
+  endpointsIn,
+  isEndpoint,
+} from '../../activities/etcd/diagnosis/discover/endpoints.ts'
+import { isRejection } from '../../activities/etcd/quorum/status/serving.ts'
+import { EtcdError } from '../../activities/etcd/access/client/errors.ts'
 import { ActionError } from '../../activities/common/failure.ts'
 import { defined, mapValues, own } from '../../dsl/util/json.ts'
 import { type Invocation, UsageError } from '../command.ts'

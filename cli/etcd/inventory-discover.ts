@@ -1,8 +1,8 @@
 import { relative } from 'node:path'
-import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
+import type { OpenDiscovery } from '../../activities/etcd/diagnosis/discover/discover.ts'
 import type { UnknownHostKeyError } from '../../activities/host/ssh/ssh2-login.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
-import type { FoundInventory } from '../../activities/etcd/discover/found-inventory.ts'
+import type { FoundInventory } from '../../activities/etcd/diagnosis/discover/found-inventory.ts'
 import { defined, mapValues, type Values } from '../../dsl/util/json.ts'
 import { type Command, exitCodes, type Invocation, UsageError } from '../command.ts'
 import type { FoundCertificate } from './copied-certificate.ts'
@@ -56,7 +56,7 @@ rejects the inventory's certificate or login. Other differences do not affect th
     const { positionals, flags, terminal, environment } = invocation
     const file = ownInventory(flags.text('inventory'), environment)
     const { readPresentInventory } = await import('./discovered-inventory.ts')
-    const { discover } = await import('../../activities/etcd/discover/discover.ts')
+    const { discover } = await import('../../activities/etcd/diagnosis/discover/discover.ts')
     const { withoutSecrets } = await import('../../activities/common/redact/leaving.ts')
     const { ensureKnownHosts } = await import('./known-hosts-file.ts')
     const { sshGiven } = await import('./ssh-given.ts')

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os'
 import { dirname, relative, resolve } from 'node:path'
-import type { GivenSsh } from '../../activities/etcd/discover/ssh-target.ts'
+import type { GivenSsh } from '../../activities/etcd/diagnosis/discover/ssh-target.ts'
 import { withPath } from '../../dsl/inventory/backup-settings.ts'
 import { absolutePath } from '../../dsl/inventory/inventory-file.ts'
 import { secretReference } from '../../dsl/inventory/inventory-schema.ts'

@@ -1,4 +1,4 @@
-import type { Discovery } from '../../activities/etcd/discover/discovery.ts'
+import type { Discovery } from '../../activities/etcd/diagnosis/discover/discovery.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { flowYaml } from '../../dsl/yaml/write-yaml.ts'
 import { availableWidth, table } from '../view/table.ts'

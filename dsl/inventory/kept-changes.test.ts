@@ -6,8 +6,8 @@ import { placesOf, valueAt } from './cluster-facts.ts'
 import type { Edited } from './inventory-edit.ts'
 import { changeBetween, type KeptChange } from './kept-changes.ts'
 import { contentOfTexts, withKeptChanges } from './kept-texts.ts'
-import { setAddress } from '../../activities/etcd/readdress/set-address.ts'
-import { setScheme } from '../../activities/etcd/reconfigure/set-scheme.ts'
+import { setAddress } from '../../activities/etcd/operations/readdress/set-address.ts'
+import { setScheme } from '../../activities/etcd/operations/reconfigure/set-scheme.ts'
 
 const head = `inventory: 1
 hosts:

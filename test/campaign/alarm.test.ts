@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { openChannel } from '../../activities/etcd/client/channel.ts'
+import { openChannel } from '../../activities/etcd/access/client/channel.ts'
 import { fill } from '../../lab/writer.ts'
 import { lostRevisions, writingThroughout } from '../support/recovery.ts'
 import { until } from '../support/until.ts'

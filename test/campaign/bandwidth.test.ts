@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { clusterNamed } from '../../activities/common/look-up.ts'
 import type { Progress } from '../../activities/engine/action/action.ts'
-import { layoutOn } from '../../activities/etcd/client/look-up.ts'
+import { layoutOn } from '../../activities/etcd/access/client/look-up.ts'
 import { writeKey } from '../support/etcd3-requests.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from '@jest/globals'
-import { openChannel } from '../../activities/etcd/client/channel.ts'
+import { openChannel } from '../../activities/etcd/access/client/channel.ts'
 import { approve } from '../hosts/decisions.ts'
 import { until } from '../support/until.ts'
 import { membersNow, startRun, startWorld, withClient, type World } from '../support/world.ts'

@@ -41,8 +41,10 @@ async function lose(hosts: readonly string[]): Promise<void> {
 }
 const hosts = () => Object.values(world.lab.members)
 const lacksLeases = (backup: Inputs): boolean =>
-  spawnSync('sh', [join(__dirname, '../../activities/etcd/restore/lacks-leases.sh'), textOf(backup['path'])])
-    .status === 0
+  spawnSync('sh', [
+    join(__dirname, '../../activities/etcd/recovery/restore/lacks-leases.sh'),
+    textOf(backup['path']),
+  ]).status === 0
 
 test.each(['3.4', '3.5', '3.6', '3.7'] as const)(
   'etcd %s: restored leases cannot be renewed, and end on time',

@@ -1,7 +1,7 @@
 import { existsSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { madeByFile } from '../../activities/etcd/host/made-by-run.ts'
+import { madeByFile } from '../../activities/etcd/access/host/made-by-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 
 /** etcd.restore uses the result of etcd.restore.stage only if it is complete and was created from the same inputs. */

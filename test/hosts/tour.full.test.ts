@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { systemd } from '../../activities/etcd/managers/systemd.ts'
+import { systemd } from '../../activities/etcd/access/managers/systemd.ts'
 import { quorate } from '../support/command.ts'
 import { untilSound } from '../support/membership.ts'
 import {

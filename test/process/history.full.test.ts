@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync, cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
-import { checkInventory } from '../../activities/etcd/survey/check-inventory.ts'
+import { checkInventory } from '../../activities/etcd/diagnosis/report/check-inventory.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { countedRun } from '../support/counted-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'

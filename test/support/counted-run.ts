@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { jest } from '@jest/globals'
 // oxlint-disable-next-line import/no-unassigned-import -- adds etcd's clients to the types of all tests
-import '../../activities/etcd/client/environment.ts'
+import '../../activities/etcd/access/client/environment.ts'
 import { catalogue } from '../../activities/catalogue.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { executeAction } from '../../activities/engine/execute/execute.ts'
-import type { EtcdCluster } from '../../activities/etcd/client/cluster.ts'
+import type { EtcdCluster } from '../../activities/etcd/access/client/cluster.ts'
 import { filesCompiler } from '../../cli/files/runbook-files.ts'
 import { startOfTest } from '../../runbook-tests/test-inventory.ts'
 import type { DecisionKind, Ports } from '../../workflows/contract/ports.ts'

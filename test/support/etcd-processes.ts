@@ -6,7 +6,7 @@ import type { ClientTls, Cluster, ClientAuth } from '../../dsl/inventory/invento
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { endWithParent } from '../../lab/end-with-parent.ts'
 import { allocatePorts } from '../../lab/ports.ts'
-import { createEtcdPool } from '../../activities/etcd/client/pool.ts'
+import { createEtcdPool } from '../../activities/etcd/access/client/pool.ts'
 import { eventually } from './until.ts'
 import { clientUrl, type EtcdLayout, noAfterSteps, peerUrl } from '../../dsl/etcd/layout.ts'
 

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { surveyed } from '../../activities/etcd/survey/survey.ts'
+import { surveyed } from '../../activities/etcd/diagnosis/report/survey.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { runWithId, startRun } from './world.ts'
 import { quorateProcess } from './cli-process.ts'

@@ -1,5 +1,5 @@
 import { describe } from '@jest/globals'
-import { s3Transport } from '../../activities/etcd/backup/s3-transport.ts'
+import { s3Transport } from '../../activities/etcd/backup/snapshots/s3-transport.ts'
 import { startStore } from '../../lab/object-store.ts'
 import { type StoreKind, condaProgram } from '../../lab/programs/conda-programs.ts'
 

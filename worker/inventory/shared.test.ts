@@ -5,14 +5,14 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import type { Action } from '../../activities/engine/action/action.ts'
 import { changeRecord, previewFiles } from '../../activities/engine/action/preview-context.ts'
 import { workerFiles } from '../../activities/engine/execute/worker-files.ts'
-import { inventoryAddress } from '../../activities/etcd/readdress/inventory-address.ts'
+import { inventoryAddress } from '../../activities/etcd/operations/readdress/inventory-address.ts'
 import { inventoryMove } from '../../activities/inventory/move.ts'
 import type { Archive } from '../../audit/record/archive.ts'
 import { openSqliteStore } from '../../audit/record/sqlite.ts'
 import { StoreError } from '../../audit/record/store.ts'
 import { inventoryLog } from './log.ts'
 import { shareInventory, type SharingOptions } from './shared.ts'
-import { inventoryScheme } from '../../activities/etcd/reconfigure/set-scheme.ts'
+import { inventoryScheme } from '../../activities/etcd/operations/reconfigure/set-scheme.ts'
 
 const hosts = `inventory: 1
 defaults: { ssh: { knownHosts: .known } }

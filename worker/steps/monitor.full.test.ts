@@ -9,7 +9,7 @@ import { startEtcd, type EtcdProcesses } from '../../test/support/etcd-processes
 import type { MonitorDetails } from '../../workflows/contract/ports.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { createEnvironment } from '../../activities/environment.ts'
-import { createEtcdPool } from '../../activities/etcd/client/pool.ts'
+import { createEtcdPool } from '../../activities/etcd/access/client/pool.ts'
 import { monitorCluster } from './monitor.ts'
 import { memoryRecord } from '../../test/support/memory-record.ts'
 import { clientUrl } from '../../dsl/etcd/layout.ts'

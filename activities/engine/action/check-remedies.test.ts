@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { down, sampleSurvey, wiped } from '../../../test/support/samples/survey.ts'
-import { diagnose } from '../../etcd/rules/diagnose.ts'
+import { diagnose } from '../../etcd/diagnosis/rules/diagnose.ts'
 import { checkRemedies } from './check-remedies.ts'
 import { adviceOf } from './advice.ts'
 

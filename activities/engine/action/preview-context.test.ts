@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
-import type { EtcdCluster, EtcdEndpoint } from '../../etcd/client/cluster.ts'
+import type { EtcdCluster, EtcdEndpoint } from '../../etcd/access/client/cluster.ts'
 import { changeRecord, previewFiles, previewHost } from './preview-context.ts'
-import { previewCluster } from '../../etcd/client/preview.ts'
+import { previewCluster } from '../../etcd/access/client/preview.ts'
 import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** Records the calls that reach the host or the cluster. None of them should be a change. */

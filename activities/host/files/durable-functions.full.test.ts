@@ -52,8 +52,9 @@ const calls = () =>
     .split('\n')
 
 const config = () => [at('etc/etcd.env'), at('etc/kept')]
-const write = (failure?: string) => run('etcd/config/write-config.sh', [...config(), ''], 'NEW=1\n', failure)
-const undo = () => run('etcd/config/restore-config.sh', config())
+const write = (failure?: string) =>
+  run('etcd/config/files/write-config.sh', [...config(), ''], 'NEW=1\n', failure)
+const undo = () => run('etcd/config/files/restore-config.sh', config())
 
 test('an undo copy is on disk before the file changes, and the file before the script ends', () => {
   expect(write().status).toBe(0)
@@ -118,9 +119,9 @@ describe.each([
     for (const path of paths)
       for (const suffix of ['', '.up']) writeFileSync(at(path + suffix), `pem${suffix}`)
     const words = ['.up', '.kept', ...paths.map(at)]
-    run('etcd/reconfigure/put-certificates.sh', words)
+    run('etcd/operations/reconfigure/put-certificates.sh', words)
     damage('etc/a.key.kept', '')
-    expect(run('etcd/reconfigure/restore-certificates.sh', words).status).toBe(1)
+    expect(run('etcd/operations/reconfigure/restore-certificates.sh', words).status).toBe(1)
     expect(paths.map(read)).toEqual(['pem.up', 'pem.up'])
   })
 
@@ -128,9 +129,9 @@ describe.each([
     mkdirSync(at('manifests'))
     writeFileSync(at('manifests/etcd.yaml'), 'old\n')
     const seen = createHash('sha256').update('old\n').digest('hex')
-    run('etcd/config/write-manifest.sh', [at('manifests/etcd.yaml'), 'run', seen], 'new\n')
+    run('etcd/config/files/write-manifest.sh', [at('manifests/etcd.yaml'), 'run', seen], 'new\n')
     damage('quorate/etcd.yaml.quorate-run', '')
-    expect(run('etcd/config/restore-manifest.sh', [at('manifests/etcd.yaml'), 'run']).status).toBe(1)
+    expect(run('etcd/config/files/restore-manifest.sh', [at('manifests/etcd.yaml'), 'run']).status).toBe(1)
     expect(read('quorate/etcd.yaml')).toBe('new\n')
   })
 })
@@ -145,13 +146,13 @@ test('file.restore neither installs a damaged copy nor removes the file once the
 })
 
 describe('a saved binary', () => {
-  const switchBack = () => run('etcd/upgrade/switch-back.sh', [at('bin'), 'run']).status
+  const switchBack = () => run('etcd/config/binaries/switch-back.sh', [at('bin'), 'run']).status
   beforeEach(() => {
     for (const name of ['bin', 'new']) {
       mkdirSync(at(name))
       copyFileSync('/usr/bin/env', at(`${name}/etcd`))
     }
-    expect(run('etcd/upgrade/switch.sh', [at('bin'), at('new'), 'run']).status).toBe(0)
+    expect(run('etcd/config/binaries/switch.sh', [at('bin'), at('new'), 'run']).status).toBe(0)
   })
 
   test('is restored', () => {
@@ -186,7 +187,7 @@ test('only the shared functions flush, and a whole file system only for unknown 
     // The reboot flushes everything anyway, but a custom reboot command may not.
     'custom/host-reboot.ts: sync',
     // The files that the inventory's fence commands write are unknown.
-    'etcd/managers/script.ts: sync',
+    'etcd/access/managers/script.ts: sync',
     'host/files/durable-functions.sh: sync --',
     'host/files/even-functions.sh: sync -d',
     'host/files/flush-function.sh: sync --',

@@ -13,8 +13,8 @@ import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-proces
 import { createEnvironment } from '../../environment.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 import { hostNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../../etcd/client/look-up.ts'
-import { createDialer } from '../../etcd/client/way.ts'
+import { layoutOn } from '../../etcd/access/client/look-up.ts'
+import { createDialer } from '../../etcd/access/client/way.ts'
 import { ownHost } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
 

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
-import { settingsIn } from '../../../activities/etcd/config/config-file.ts'
+import { settingsIn } from '../../../activities/etcd/config/files/config-file.ts'
 import { until } from '../../support/until.ts'
 import { type Started } from '../../support/world.ts'
 import {

@@ -2,9 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { runDifferences } from '../../../activities/etcd/config/as-run.ts'
-import { type Format, settingsFound, withSettings } from '../../../activities/etcd/config/config-file.ts'
-import { startedWith } from '../../../activities/etcd/config/running-etcd.ts'
+import { runDifferences } from '../../../activities/etcd/config/files/as-run.ts'
+import {
+  type Format,
+  settingsFound,
+  withSettings,
+} from '../../../activities/etcd/config/files/config-file.ts'
+import { startedWith } from '../../../activities/etcd/config/files/running-etcd.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { describeOnHosts } from '../../hosts/world.ts'

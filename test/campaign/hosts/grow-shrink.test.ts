@@ -6,7 +6,7 @@ import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } fro
 
 /**
  * etcd-expand and etcd-shrink on real hosts: from one member to three and five, and back to one. The tests of
- * activities/etcd/guard/member-change.full.test.ts also use etcd 3.5.
+ * activities/etcd/quorum/guards/member-change.full.test.ts also use etcd 3.5.
  */
 
 let world: HostsWorld

@@ -15,7 +15,7 @@ import {
 } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
 import { moreWrites } from '../../support/recovery.ts'
-import { reasonsToKeep } from '../../../activities/etcd/leftovers/judge.ts'
+import { reasonsToKeep } from '../../../activities/etcd/diagnosis/leftovers/judge.ts'
 import { eventually } from '../../support/until.ts'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { rootFileSystem } from '../../../lab/hosts/root-file-system.ts'

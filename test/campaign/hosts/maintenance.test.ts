@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { openChannel } from '../../../activities/etcd/client/channel.ts'
-import { tlsSource } from '../../../activities/etcd/client/tls-files.ts'
+import { openChannel } from '../../../activities/etcd/access/client/channel.ts'
+import { tlsSource } from '../../../activities/etcd/access/client/tls-files.ts'
 import type { EtcdMinor } from '../../../lab/programs/binaries.ts'
 import type { RunResult } from '../../../workflows/contract/run-api.ts'
 import { until } from '../../support/until.ts'
@@ -20,7 +20,7 @@ import { clusterNow, untilSound } from '../../support/membership.ts'
 
 /**
  * etcd-maintenance on real hosts with TLS while a client writes: fragmented databases, a full database, and faults during
- * the run. activities/etcd/maintenance/actions.full.test.ts also runs the actions with etcd 3.5.
+ * the run. activities/etcd/operations/maintenance/actions.full.test.ts also runs the actions with etcd 3.5.
  */
 
 const MiB = 2 ** 20

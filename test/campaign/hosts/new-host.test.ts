@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { shellScript } from '../../../activities/common/shell-script.ts'
-import { checkInventory } from '../../../activities/etcd/survey/check-inventory.ts'
+import { checkInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
@@ -28,7 +28,7 @@ describeOnHosts('a host that receives a member', () => {
   const sh = (host: string, script: string) => shell(lab, host, `set -e; ${script}`)
   const upgradeScript = async (name: string, ...words: readonly string[]) =>
     expect(
-      await lab.run('h4', ['sh', '-c', shellScript(`etcd/upgrade/${name}.sh`), name, ...words]),
+      await lab.run('h4', ['sh', '-c', shellScript(`etcd/config/binaries/${name}.sh`), name, ...words]),
     ).toMatchObject({ code: 0 })
 
   test.each(['/usr/bin', '/bin'])(

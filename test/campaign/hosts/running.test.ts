@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { findChangedSinceStart } from '../../../activities/etcd/inspect/process-state.ts'
+import { findChangedSinceStart } from '../../../activities/etcd/quorum/status/process-state.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'

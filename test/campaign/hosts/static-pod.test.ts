@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { settingsIn } from '../../../activities/etcd/config/config-file.ts'
+import { settingsIn } from '../../../activities/etcd/config/files/config-file.ts'
 import { environmentFile } from '../../../lab/hosts/member.ts'
 import { editInventory } from '../../hosts/bare.ts'
 import { failureMessage } from '../../hosts/decisions.ts'

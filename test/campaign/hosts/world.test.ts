@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { checkInventory } from '../../../activities/etcd/survey/check-inventory.ts'
+import { checkInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import { actingOn } from '../../hosts/acting.ts'
 import { liveEndpoints, manyWrites, whileWriting } from '../../support/world.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'

@@ -1,13 +1,13 @@
-import { unasked } from '../../../activities/etcd/guard/quorum-lost.ts'
-import { judgeLog } from '../../../activities/etcd/managers/exit-cause.ts'
-import { quorumOf, summaryOf } from '../../../activities/etcd/inspect/assess.ts'
-import type { Inspection, MemberView } from '../../../activities/etcd/inspect/inspection.ts'
+import { unasked } from '../../../activities/etcd/quorum/guards/quorum-lost.ts'
+import { judgeLog } from '../../../activities/etcd/access/managers/exit-cause.ts'
+import { quorumOf, summaryOf } from '../../../activities/etcd/quorum/status/assess.ts'
+import type { Inspection, MemberView } from '../../../activities/etcd/quorum/status/inspection.ts'
 import {
   type NetworkPath,
   type Observation,
   type ObservedHost,
   unknownHost,
-} from '../../../activities/etcd/observe/observation.ts'
+} from '../../../activities/etcd/diagnosis/observe/observation.ts'
 import { unknownLag } from '../../../dsl/inventory/member-status.ts'
 
 /**

@@ -1,0 +1,160 @@
+import { CompareResult, CompareTarget, type IRangeRequest, type IRequestOp, type ITxnRequest } from 'etcd3'
+import { z } from 'zod'
+import type { AllTimeouts } from '../../../../dsl/inventory/timeouts.ts'
+import { count } from './answers.ts'
+import type { Channel } from './channel.ts'
+import { bytes, type StoredKey, rangeAnswer } from './stored-key.ts'
+import { watch, type WatchedRevision } from './watch.ts'
+import { failureOf } from './errors.ts'
+
+/**
+ * Bulk key operations: lists, watches, transactions and leases. Source: etcd's API reference, services KV, Watch and
+ * Lease.
+ */
+export interface Keyspace {
+  /** Does a linearizable read: every write acknowledged before this call has at most the returned revision. */
+  now(): Promise<{ readonly revision: number; readonly clusterId: string }>
+  /** Yields the keys of a range at a revision, without their values. */
+  list(range: KeyRange, revision: number): AsyncIterable<StoredKey>
+  /** Reads a key at a revision (0 for the current one). */
+  get(key: Buffer, revision: number): Promise<StoredKey | undefined>
+  /**
+   * Yields complete revisions, starting at `from`. Can throw `HistoryCompacted` or `RevisionTooLarge`, and throws
+   * `EtcdError` after an hour.
+   */
+  watch(range: KeyRange, from: number): AsyncIterable<readonly WatchedRevision[]>
+  /** Applies the writes in one transaction. Returns whether each write's condition was met. */
+  write(writes: readonly KeyWrite[]): Promise<readonly boolean[]>
+  /** Returns the TTL that a lease was granted with, or undefined if it no longer exists. */
+  leaseSeconds(id: string): Promise<number | undefined>
+  leases(): Promise<readonly string[]>
+  /** Returns the keys of a lease; none if it no longer exists. */
+  leaseKeys(id: string): Promise<readonly Buffer[]>
+  /** Grants a lease and returns its ID, which etcd chooses by default. */
+  grantLease(seconds: number, id?: string): Promise<string>
+  /** Revokes a lease, which deletes its keys. Does nothing if it no longer exists. */
+  revokeLease(id: string): Promise<void>
+}
+
+export interface KeyRange {
+  readonly key: Buffer
+  /** Absent for a single key. */
+  readonly range_end?: Buffer
+}
+
+export interface KeyWrite {
+  readonly key: Buffer
+  /** Omit to delete the key. */
+  readonly value?: Buffer | undefined
+  readonly lease?: string
+  /** Write only if the key was last modified at this revision; 0 means the key must not exist. */
+  readonly ifAt?: number
+}
+
+/** The lease ID of a key that has no lease. */
+export const noLease = '0'
+
+/** Returns the range of all keys with a prefix. It ends at the prefix with its last byte incremented. */
+export function rangeOf(prefix: Uint8Array): Required<KeyRange> {
+  const last = prefix.findLastIndex((byte) => byte < 0xff)
+  const end = Buffer.from(prefix.subarray(0, last + 1))
+  if (last >= 0) end[last] = (end[last] ?? 0) + 1
+  const all = Buffer.from([0])
+  return { key: prefix.length === 0 ? all : Buffer.from(prefix), range_end: last < 0 ? all : end }
+}
+
+export const allKeys = rangeOf(Buffer.alloc(0))
+
+const versionAnswer = z.object({ version: z.string() })
+const timeToLiveAnswer = z.object({ grantedTTL: count })
+const keysAnswer = z.object({ keys: z.array(bytes) })
+const leaseAnswer = z.object({ ID: z.string() })
+const leasesAnswer = z.object({ leases: z.array(leaseAnswer) })
+const txnAnswer = z.object({
+  responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }).nullish() })),
+})
+
+const pageKeys = 2000
+
+/** Sends a change. `shown` is the part that is safe to store in the audit log. */
+export type SendChange = (method: string, request: object, shown: object) => Promise<unknown>
+
+export function keyspaceOver(
+  channel: Channel,
+  change: SendChange,
+  signal: AbortSignal,
+  timeouts: AllTimeouts,
+): Keyspace {
+  const read = (method: string, request: object, timeoutMs = timeouts.bulk) =>
+    channel.call(method, request, { timeoutMs, signal })
+  const readRange = async (request: IRangeRequest, timeoutMs?: number) =>
+    rangeAnswer.parse(await read('Range', request, timeoutMs))
+  return {
+    now: async () => (await readRange({ key: Buffer.from([0]), count_only: true }, timeouts.read)).header,
+    async *list(range, revision) {
+      // Since 3.7, etcd omits the leases along with the values. See `test/process/changes.full.test.ts`.
+      const keysOnly = /^3\.[0-6]\./.test(versionAnswer.parse(await read('Status', {})).version)
+      const ask = (key: Buffer, limit: number) =>
+        readRange({ ...range, key, revision, limit, keys_only: keysOnly })
+      for (let { key } = range; ;) {
+        // A page with large values can exceed the response size limit.
+        const page = await (keysOnly ? ask(key, pageKeys) : ask(key, 200).catch(() => ask(key, 10)))
+        yield* page.kvs
+        const last = page.kvs.at(-1)
+        if (!page.more || last === undefined) return
+        key = Buffer.concat([last.key, Buffer.from([0])])
+      }
+    },
+    get: async (key, revision) => (await readRange({ key, revision })).kvs[0],
+    watch(range, from) {
+      const countAt = (revision: number) => readRange({ ...range, revision, count_only: true })
+      return watch({ channel, range, signal, countAt }, from)
+    },
+    async write(writes) {
+      const shown = { keys: writes.length, first: writes[0]?.key }
+      const request: ITxnRequest = { success: writes.map(operationOf) }
+      const { responses } = txnAnswer.parse(await change('Txn', request, shown))
+      return responses.map((one) => one.response_txn?.succeeded ?? true)
+    },
+    async leaseSeconds(ID) {
+      const { grantedTTL } = timeToLiveAnswer.parse(await read('LeaseTimeToLive', { ID }, 2000))
+      return grantedTTL > 0 ? grantedTTL : undefined
+    },
+    leases: async () => leasesAnswer.parse(await read('LeaseLeases', {})).leases.map(({ ID }) => ID),
+    leaseKeys: async (ID) =>
+      keysAnswer.parse(await read('LeaseTimeToLive', { ID, keys: true }, timeouts.read)).keys,
+    grantLease: async (TTL, ID = noLease) =>
+      leaseAnswer.parse(await change('LeaseGrant', { ID, TTL }, { ID, TTL })).ID,
+    async revokeLease(ID) {
+      const failure = await failureOf(change('LeaseRevoke', { ID }, { ID }))
+      if (failure && failure.code !== 'leaseNotFound') throw failure
+    },
+  }
+}
+
+function operationOf({ key, value, lease, ifAt }: KeyWrite): IRequestOp {
+  const plain: IRequestOp =
+    value === undefined
+      ? { request_delete_range: { key } }
+      : { request_put: { key, value, lease: lease ?? noLease } }
+  if (ifAt === undefined) return plain
+  const compare = [{ key, target: CompareTarget.Mod, result: CompareResult.Equal, mod_revision: ifAt }]
+  return { request_txn: { compare, success: [plain] } }
+}
+
+/** Splits writes into transactions within etcd's default limits: 128 operations, including nested ones, and 1.5 MiB. */
+export async function* inTransactions<Write extends KeyWrite>(
+  writes: Iterable<Write> | AsyncIterable<Write>,
+): AsyncGenerator<readonly Write[]> {
+  let [batch, size]: [Write[], number] = [[], 0]
+  for await (const write of writes) {
+    const own = 2 * write.key.length + (write.value?.length ?? 0)
+    if (batch.length === 100 || (batch.length > 0 && size + own > 2 ** 20)) {
+      yield batch
+      ;[batch, size] = [[], 0]
+    }
+    batch.push(write)
+    size += own
+  }
+  if (batch.length > 0) yield batch
+}

@@ -1,0 +1,199 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ContinuousBackup } from '../../../../dsl/inventory/backup-settings.ts'
+import type { Cluster, Inventory } from '../../../../dsl/inventory/inventory.ts'
+import { own } from '../../../../dsl/util/json.ts'
+import { messageOf } from '../../../../dsl/util/text.ts'
+import { bucketsOf } from '../snapshots/bucket.ts'
+import type { DestinationContext } from '../snapshots/files.ts'
+import type { BackupManifest } from '../snapshots/manifest.ts'
+import { backupLocations, findBackups } from '../snapshots/store.ts'
+import { chainDestinations, mayContinue } from './chain.ts'
+import { DestinationKeeper } from './place-keeper.ts'
+import type { CompleteUntilTimes, ContinuousPorts } from '../../../engine/action/background.ts'
+
+const lookEveryMs = 5000
+const upkeepEveryMs = 60_000
+/** Operators are notified when a destination lags by more than this. */
+const behindMs = 60_000
+
+/** Runs a cluster's continuous backup until the inventory no longer configures it or the signal aborts. */
+export async function backUpContinuously(name: string, ports: ContinuousPorts): Promise<void> {
+  const backup = new Backup(ports)
+  const timer = setInterval(() => ports.onProgress(backup.wholeTimes()), 1000)
+  try {
+    let inventory: Inventory | undefined = await ports.environment.inventory()
+    while (inventory !== undefined && !ports.signal.aborted) {
+      const cluster = own(inventory.clusters, name)
+      if (cluster?.backup?.continuous === undefined) return
+      inventory = await backup.runUntilChanged(inventory, cluster, cluster.backup.continuous)
+    }
+  } finally {
+    clearInterval(timer)
+  }
+}
+
+class Backup {
+  readonly #ports: ContinuousPorts
+  readonly #startMs = Date.now()
+  #keepers = new Map<string, DestinationKeeper>()
+  #snapshots: readonly BackupManifest[] = []
+  #asked = { times: 0, nextMs: 0 }
+  #locked = { atMs: 0, is: false }
+
+  constructor(ports: ContinuousPorts) {
+    this.#ports = ports
+  }
+
+  wholeTimes(): CompleteUntilTimes {
+    const times = [...this.#keepers.values()].flatMap((keeper) =>
+      keeper.end && this.#baseOf(keeper) ? [[keeper.place.host, keeper.end.wholeMs] as const] : [],
+    )
+    return Object.fromEntries(times)
+  }
+
+  /**
+   * Runs until the cluster or a host changes in the inventory, then returns the new inventory. While the inventory is
+   * invalid, the last valid one applies.
+   */
+  async runUntilChanged(inventory: Inventory, cluster: Cluster, settings: ContinuousBackup) {
+    const { environment, signal: outer } = this.#ports
+    const [stop, stopWriting] = [new AbortController(), new AbortController()]
+    const signal = AbortSignal.any([outer, stop.signal])
+    const context: DestinationContext = {
+      signal: stopWriting.signal,
+      host: (host) => environment.hosts(inventory).host(host, { signal: stopWriting.signal }),
+      bucket: bucketsOf(inventory, () => undefined),
+    }
+    const places = chainDestinations(cluster).filter(({ readOnly }) => !readOnly)
+    const keyed = places.map((place) => [JSON.stringify(place), place] as const)
+    this.#keepers = new Map(
+      keyed.map(([key, place]) => [key, this.#keepers.get(key) ?? new DestinationKeeper(place)]),
+    )
+    const etcd = environment.etcd.cluster(cluster)
+    const { storeEveryMs } = settings
+    const works = [...this.#keepers.values()].flatMap((keeper) => {
+      const { place } = keeper
+      const onBreak = (why: string) =>
+        this.#ports.raise(
+          `gap/${place.host}`,
+          `The continuous backup of ${cluster.name} has a gap. ${why} A new snapshot will be taken.`,
+        )
+      const what = `Merging and pruning the changes of ${cluster.name} in ${place.host}`
+      return [
+        keeper.keep({ cluster, etcd, context, signal, storeEveryMs, onBreak }),
+        this.#repeat(signal, { problem: `upkeep/${place.host}`, what, everyMs: upkeepEveryMs }, async () => {
+          if (!keeper.end || keeper.trouble !== '') return false
+          await keeper.upkeep.run(context, cluster, place, keeper.end.chain, settings)
+          return true
+        }),
+      ]
+    })
+    const what = `Starting a snapshot of ${cluster.name}`
+    const keepSnapshots = () => this.#keepSnapshots(context, cluster, settings).then(() => true)
+    works.push(this.#repeat(signal, { problem: 'snapshot', what, everyMs: lookEveryMs }, keepSnapshots))
+    const settingsIn = ({ clusters, hosts }: Inventory) =>
+      JSON.stringify([own(clusters, cluster.name), hosts])
+    try {
+      for (let last = inventory; await sleep(1000, true, { signal }).catch(() => false);) {
+        const next = await environment.inventory().catch(() => last)
+        if (next !== last && settingsIn(next) !== settingsIn(inventory)) return next
+        last = next
+        await this.#tellOfLag(cluster.name)
+      }
+      return undefined
+    } finally {
+      stop.abort()
+      const timer = setTimeout(() => stopWriting.abort(), 1500)
+      await Promise.all(works)
+      clearTimeout(timer)
+    }
+  }
+
+  /** Returns the newest snapshot that a destination's changes build on. */
+  #baseOf({ end }: DestinationKeeper): BackupManifest | undefined {
+    return end && this.#snapshots.find((snapshot) => mayContinue(end.chain, snapshot))
+  }
+
+  /**
+   * Starts a snapshot run when a snapshot is due. Skips an unresponsive cluster, because the run would achieve nothing
+   * and would hold the lock that a recovery needs.
+   */
+  async #keepSnapshots(
+    context: DestinationContext,
+    cluster: Cluster,
+    { snapshotEveryMs, storeEveryMs }: ContinuousBackup,
+  ) {
+    const isDue = (keeper: DestinationKeeper): boolean => {
+      const takenMs = Date.parse(this.#baseOf(keeper)?.takenAt ?? '')
+      return (
+        Date.now() - (keeper.end?.wholeMs ?? 0) < lookEveryMs + storeEveryMs &&
+        !(Date.now() - takenMs < snapshotEveryMs)
+      )
+    }
+    const due = () => [...this.#keepers.values()].filter(isDue)
+    if (due().length === 0) return
+    const { backups } = await findBackups(context, cluster.name, backupLocations(cluster, context))
+    this.#snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
+    const [keeper] = due()
+    if (keeper === undefined) this.#asked = { times: 0, nextMs: 0 }
+    if (keeper === undefined || Date.now() < this.#asked.nextMs) return
+    const reason = `the continuous backup ${this.#baseOf(keeper) ? 'is due for' : 'needs'} a snapshot`
+    if (!(await this.#ports.takeSnapshot(reason))) return
+    const { times } = this.#asked
+    this.#asked = { times: times + 1, nextMs: Date.now() + Math.min(60_000 * 2 ** times, 3_600_000) }
+  }
+
+  async #tellOfLag(name: string): Promise<void> {
+    for (const keeper of this.#keepers.values()) {
+      const { place, end, trouble } = keeper
+      const what = `The continuous backup of ${name} to ${place.host}`
+      const since = end ? `is only complete up to ${new Date(end.wholeMs).toISOString()}` : 'has not started'
+      const isBehind = Date.now() - (end?.wholeMs ?? 0) > behindMs
+      if (!isBehind) this.#ports.resolve(`behind/${place.host}`, `${what} is working again.`)
+      else if (Date.now() - this.#startMs > behindMs && !(keeper.isClusterDown && (await this.#isAtWork())))
+        this.#ports.raise(`behind/${place.host}`, `${what} ${since}. ${trouble}`.trim())
+      if (this.#baseOf(keeper))
+        this.#ports.resolve(`gap/${place.host}`, `${what} now has a snapshot taken after the gap.`)
+    }
+  }
+
+  /**
+   * Checks whether a run holds the cluster's lock. This avoids duplicate notifications, because a run that has stopped
+   * the cluster or is recovering it sends its own.
+   */
+  async #isAtWork(): Promise<boolean> {
+    if (Date.now() - this.#locked.atMs > (this.#locked.is ? lookEveryMs : behindMs))
+      this.#locked = { atMs: Date.now(), is: await this.#ports.isLocked().catch(() => false) }
+    return this.#locked.is
+  }
+
+  /**
+   * Repeats work that must run on only one worker. `work` returns false if it had to wait. Raises a problem after two
+   * or more consecutive failures.
+   */
+  async #repeat(
+    signal: AbortSignal,
+    { problem, what, everyMs }: Chore,
+    work: () => Promise<boolean>,
+  ): Promise<void> {
+    for (let [pauseMs, failures] = [1500, 0]; await sleep(pauseMs, true, { signal }).catch(() => false);)
+      try {
+        pauseMs = everyMs
+        if (!this.#ports.isAlone() || !(await work())) pauseMs = lookEveryMs
+        else {
+          failures = 0
+          this.#ports.resolve(problem, `${what} is working again.`)
+        }
+      } catch (error) {
+        if (signal.aborted) return
+        if (++failures > 1) this.#ports.raise(problem, `${what} keeps failing: ${messageOf(error)}`)
+        pauseMs = Math.min(everyMs * failures, 3_600_000)
+      }
+  }
+}
+
+interface Chore {
+  readonly problem: string
+  readonly what: string
+  readonly everyMs: number
+}

@@ -1,0 +1,114 @@
+import { keyNames } from '../../access/client/key-names.ts'
+import type { WalEntry, WalSegment } from '../../access/host/wal-end.ts'
+import { fieldsOf } from '../../access/host/wal-head.ts'
+
+/** How the committed entries of a copy relate to the log of the served data. */
+export interface LogComparison {
+  /** True if the logs have different entries at the same index. */
+  readonly conflicts: boolean
+  /** True if the copy has writes of its own, or parted from the other log before its first entry that was read. */
+  readonly mayHaveWrites: boolean
+  /** The writes that only the copy has, and the keys of the latest ones. */
+  readonly writes: number
+  readonly keys: readonly string[]
+  /** True if the copy left by changing its membership, as a start with force-new-cluster does. */
+  readonly hasLeft: boolean
+  /** True if the served data continues shared writes, and has had more writes than the copy since then. */
+  readonly isOvertaken: boolean
+  /** The index of the first entry that only the copy has. */
+  readonly partsAt: number
+}
+
+/**
+ * Compares two logs. Returns undefined if they have no index in common. In one history, a committed entry is identical
+ * in every log (the Raft paper, section 5.4.3). A cluster that started again repeats terms and indexes, but not the
+ * contents, because each request has an ID with a timestamp (etcd, pkg/idutil).
+ */
+export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison | undefined {
+  const theirs = new Map(served.entries.map((entry) => [entry.index, entry]))
+  const last = Math.max(served.end.index, served.end.commit)
+  const [shared, own]: [WalEntry[], WalEntry[]] = [[], []]
+  // Each member generates the entries of term 1 itself, from its initial cluster.
+  for (const entry of copy.entries.filter(({ index, term }) => index <= copy.end.commit && term > 1)) {
+    const other = theirs.get(entry.index)
+    if (entry.index > last) own.push(entry)
+    // A later leader may still replace an uncommitted entry of another term.
+    else if (other && (other.index <= served.end.commit || other.term === entry.term))
+      (other.data.equals(entry.data) ? shared : own).push(entry)
+  }
+  const [first] = own
+  if (!first && shared.length === 0) return undefined
+  const partsAt = first?.index ?? Infinity
+  const before = shared.filter(({ index }) => index < partsAt)
+  const writes = own.filter(isWrite).length
+  const since = served.entries.filter((entry) => entry.index >= partsAt && isWrite(entry)).length
+  return {
+    conflicts: partsAt <= last,
+    mayHaveWrites: writes > 0 || before.length === 0,
+    writes,
+    keys: latestKeys(own),
+    hasLeft: before.length > 0 && first?.changesMembers === true,
+    isOvertaken: since > writes && before.some(isWrite),
+    partsAt,
+  }
+}
+
+/**
+ * Applies the commit index that a running member reports. Its log lags, because a new commit index alone is not
+ * flushed. Source: etcd's raft, `MustSync`.
+ */
+export const committedTo = (log: WalSegment, commit = 0): WalSegment => ({
+  ...log,
+  end: { ...log.end, commit: Math.max(log.end.commit, Math.min(commit, log.end.index)) },
+})
+
+const mostKeys = 10
+
+/** Returns the names of the keys that were written last, newest first. */
+export function latestKeys(entries: readonly WalEntry[]): string[] {
+  const names = new Set<string>()
+  for (const entry of entries.toReversed()) {
+    const key = keyOf(entry)
+    if (key && names.add(keyNames([{ key }]).join()).size === mostKeys) break
+  }
+  return [...names]
+}
+
+/**
+ * Field numbers of `InternalRaftRequest`, `TxnRequest` and `RequestOp`. Requests of the v2 API have no header.
+ * Source: etcd 3.4 to 3.7, raft_internal.proto and rpc.proto in etcdserverpb.
+ */
+const request = { header: 100, put: 4, deleteRange: 5, txn: 6 }
+const txn = { success: 2, failure: 3 }
+const operation = { put: 2, deleteRange: 3 }
+const keyField = 1
+
+/** Returns the first of the given fields that a message has. */
+function fieldIn(message: Buffer | undefined, ...numbers: readonly number[]): Buffer | undefined {
+  const fields = message && fieldsOf(message)
+  return numbers.map((number) => fields?.get(number)).find((field) => Buffer.isBuffer(field))
+}
+
+const isWrite = ({ data, changesMembers }: WalEntry): boolean =>
+  !changesMembers &&
+  fieldIn(data, request.header) !== undefined &&
+  fieldIn(data, request.put, request.deleteRange, request.txn) !== undefined
+
+/** Returns the key that an entry writes or deletes. For a transaction, that is the key of its last operation. */
+function keyOf(entry: WalEntry): Buffer | undefined {
+  if (!isWrite(entry)) return undefined
+  const last = fieldIn(fieldIn(entry.data, request.txn), txn.success, txn.failure)
+  const plain = fieldIn(entry.data, request.put, request.deleteRange)
+  return fieldIn(plain ?? fieldIn(last, operation.put, operation.deleteRange), keyField)
+}
+
+/** Field numbers of `ConfChange`, and its type `ConfChangeRemoveNode`. Source: etcd's raft, raftpb/raft.proto. */
+const change = { type: 2, nodeId: 3 }
+const removal = 1n
+
+/** True if a log has the committed removal of a member. A start with force-new-cluster removes all others. */
+export const removesMember = ({ entries, end }: WalSegment, memberId: string): boolean =>
+  entries.some(({ changesMembers, index, data }) => {
+    const fields = changesMembers && index <= end.commit ? fieldsOf(data) : undefined
+    return fields?.get(change.type) === removal && fields.get(change.nodeId) === BigInt(`0x0${memberId}`)
+  })

@@ -1,0 +1,178 @@
+import { describe, expect, test } from '@jest/globals'
+import { fc } from '../../../../test/support/properties.ts'
+import { down, readable, sampleSurvey } from '../../../../test/support/samples/survey.ts'
+import type { Backup } from '../snapshots/store.ts'
+import type { TimelineRecord } from '../snapshots/timeline.ts'
+import { noBackup } from '../snapshots/view.ts'
+import type { WalEntry, WalSegment } from '../../access/host/wal-end.ts'
+import { withHistory } from '../../diagnosis/observe/history.ts'
+import { reportRecovery } from '../../recovery/survey/recovery-report.ts'
+import { compareLogs } from './compare-logs.ts'
+import { copyOf, copyText, noHistory } from './copy.ts'
+import { expectedBackups } from './expected.ts'
+import { lostObservation } from './last-observation.ts'
+import { lostAmong } from './lost-backups.ts'
+import { placeMember } from './member-data.ts'
+import { type CopyEvidence, placeOf } from './place.ts'
+
+const served = { clusterId: 'a', revision: 100, term: 5 }
+
+test.each<[string, Partial<CopyEvidence>, string, string]>([
+  ['nothing is known', {}, 'behind', 'unknown'],
+  ['a lower revision', { revision: 50 }, 'behind', 'unknown'],
+  ['the same hash at the same revision', { revision: 100, hash: 'same' }, 'same', 'same'],
+  ['the same hash under another ID', { clusterId: 'b', revision: 50, hash: 'same' }, 'behind', 'behind'],
+  ['the same hash with a higher term', { revision: 50, term: 9, hash: 'same' }, 'behind', 'behind'],
+  ['a higher revision', { revision: 101 }, 'ahead', 'ahead'],
+  ['a higher term', { revision: 50, term: 6 }, 'diverged', 'diverged'],
+  ['another hash', { revision: 50, hash: 'different' }, 'diverged', 'diverged'],
+  ['another ID', { clusterId: 'b', revision: 50 }, 'diverged', 'diverged'],
+  ['a revision that the cluster went back behind', { revision: 50, wasUndone: true }, 'diverged', 'diverged'],
+])('%s', (_, evidence, ...places) => {
+  const copy = { clusterId: 'a', ...evidence }
+  expect([placeOf(copy, served), placeOf(copy, served, true)]).toEqual(places)
+})
+
+test.each([
+  [1, false],
+  [2, true],
+  [undefined, true],
+])('a member with the ID of a lost backup, and a log that ends in term %s, is lost: %s', (term, lost) => {
+  const data = { clusterId: 'b', host: 'h1', path: '/data', memberId: '1', wal: '/wal', term }
+  expect(placeMember(data, served, [copyOf({ clusterId: 'b' }, { kind: 'backup' })]).lost).toBe(lost)
+})
+
+describe('logs', () => {
+  const field = (tag: number, bytes: Buffer) => Buffer.concat([Buffer.from([tag, bytes.length]), bytes])
+  const header = Buffer.from([0xa2, 0x06, 0x00])
+  const put = (key: string) => Buffer.concat([field(0x22, field(0x0a, Buffer.from(key))), header])
+
+  /** A letter writes that key, `.` is an election, and `-` removes a member. Entries after `|` are not committed. */
+  function log(text: string, first = 1): WalSegment {
+    const letters = text.replace('|', '').split('')
+    const entries = letters.map((letter, at): WalEntry => {
+      const data = /\w/.test(letter) ? put(letter) : Buffer.from(letter === '-' ? [8, 1] : [])
+      return { term: 2, index: first + at, changesMembers: letter === '-', data }
+    })
+    const commit = first - 1 + `${text}|`.indexOf('|')
+    return { entries, end: { term: 2, index: first - 1 + entries.length, commit } }
+  }
+
+  test.each([
+    [11, 10, 'h1'],
+    [10, 11, 'h3'],
+  ])('of two stopped histories at revisions %i and %i, a recovery keeps %s', async (most, one, kept) => {
+    const stopped = (revision: number, text: string) => ({ ...readable({ revision }), segment: log(text) })
+    const sample = sampleSurvey({
+      spares: 0,
+      member: { 'etcd-1': down, 'etcd-2': down, 'etcd-3': down },
+      host: { h1: stopped(most, '.abcd'), h2: stopped(most, '.abcd'), h3: stopped(one, '.axyz') },
+    })
+    // Only the search for directories that were moved aside needs the hosts, and it may fail.
+    const scope = { cluster: 'demo', context: { inventory: { file: '', clusters: {} } } }
+    const found = { backups: [], timelines: [], unknown: [], silent: [] }
+    const seen = await withHistory(scope as never, sample, found, false)
+    expect(copyText(seen.history?.served ?? noHistory.served)).toMatch(`the data on ${kept} (revision 11`)
+    const none = { backups: [], newestBackup: noBackup, timeline: '', lineage: [], unreadHosts: [] }
+    expect(reportRecovery(seen, { ...none, differ: '', unknown: [] })).toMatchObject({
+      recommend: 'survivor',
+      survivor: { host: kept },
+    })
+  })
+
+  const place = (copy: WalSegment, other: WalSegment) =>
+    placeOf({ clusterId: 'a', log: compareLogs(copy, other) }, served, true)
+
+  test.each([
+    ['a member that is down', '.ab', '.abcd', 'behind', []],
+    ['uncommitted entries', '.ab|xy', '.abcd', 'behind', []],
+    ['a reverted majority', '.abcd', '.ab', 'ahead', ['"d"', '"c"']],
+    ['an empty majority', '.abc', '.x', 'diverged', ['"c"', '"b"', '"a"']],
+    ['a member that has joined the wrong history', '.abz', '.xyz', 'diverged', ['"b"', '"a"']],
+    ['a complete survivor that was forced', '.ab.', '.ab--.c', 'behind', []],
+    ['a lagging survivor that was forced', '.abc', '.ab--.d', 'diverged', ['"c"']],
+  ])('%s', (_, copy, other, expected, keys) => {
+    expect([place(log(copy), log(other)), compareLogs(log(copy), log(other))?.keys]).toEqual([expected, keys])
+  })
+
+  test('logs without a common index prove nothing', () => {
+    expect(place(log('.ab'), log('xy', 10))).toBe('unknown')
+  })
+
+  test('a member that forced its own cluster has left', () => {
+    expect(compareLogs(log('.a--.x'), log('.abc'))).toMatchObject({ hasLeft: true })
+  })
+
+  test('only a history with shared writes can overtake a copy', () => {
+    expect(['.axyz', '.wxyz'].map((text) => compareLogs(log('.ab'), log(text))?.isOvertaken)).toEqual([
+      true,
+      false,
+    ])
+  })
+
+  test('a committed prefix is behind, whatever follows it uncommitted', () => {
+    const entries = fc.stringMatching(/^[a-d.-]{0,12}$/)
+    fc.assert(
+      fc.property(entries, entries, entries, (shared, uncommitted, later) => {
+        expect(place(log(`.${shared}|${uncommitted}`), log(`.${shared}${later}`))).toBe('behind')
+      }),
+    )
+  })
+})
+
+describe('backups', () => {
+  const backup = (clusterId: string, revision: number, ms: number, term?: number) => {
+    const manifest = { clusterId, revision, term, takenAt: new Date(ms).toISOString() }
+    return { host: 'h', path: `${clusterId}${revision}`, manifest } as Backup
+  }
+  const first = (id: string, beganMs: number) =>
+    ({ id, clusterId: id[0], origin: 'first', beganMs }) as TimelineRecord
+  const restore = (id: string, ms: number, replaces: string): TimelineRecord => ({
+    ...first(id, ms),
+    origin: 'restore',
+    replaces,
+  })
+
+  test.each<[string, Backup[], TimelineRecord[], string[]]>([
+    ['an unbroken history', [backup('a', 10, 1), backup('a', 100, 2)], [first('a', 1)], []],
+    ['a revert', [backup('a', 10, 1), backup('a', 200, 2)], [], ['a200']],
+    ['a reset that has caught up', [backup('a', 80, 1), backup('a', 5, 2)], [], ['a80']],
+    ['the same, seen by its term', [backup('a', 20, 1, 4), backup('a', 30, 2, 2)], [], ['a20']],
+    ['an accepted loss', [backup('a', 200, 1)], [restore('a-2', 2, 'a')], []],
+    [
+      'a loss after an accepted one',
+      [backup('a', 900, 1), backup('a', 200, 3)],
+      [restore('a-2', 2, 'a')],
+      ['a200'],
+    ],
+    ['a new cluster', [backup('b', 50, 1), backup('a', 5, 2)], [first('b', 1), first('a', 2)], ['b50']],
+    ['a recorded restore', [backup('b', 500, 1)], [first('b', 1), restore('a', 2, 'b')], []],
+    ['a restore by a release without timelines', [backup('b', 50, 1)], [], []],
+    [
+      'another cluster with this name',
+      [backup('a', 5, 1), backup('b', 500, 2)],
+      [first('a', 1), first('b', 2)],
+      [],
+    ],
+    [
+      'a revert to before a restore',
+      [backup('a', 5, 1), backup('b', 500, 3)],
+      [first('a', 1), restore('b', 2, 'a')],
+      ['b500'],
+    ],
+    ['a backup without writes', [backup('b', 1, 1)], [first('b', 1)], []],
+  ])('%s', (_, backups, records, lost) => {
+    const timelines = records.map((timeline) => ({ host: 'h', directory: '/', timeline }))
+    const expected = expectedBackups({ backups, timelines }, served, () => true)
+    expect(lostAmong(expected, served).map(({ path }) => path)).toEqual(lost)
+  })
+})
+
+test.each([
+  [200, 0, 1],
+  [100, 0, 0],
+  [200, 2000, 0],
+])('an observation of revision %i, in a timeline since %i, shows %i losses', (revision, sinceMs, count) => {
+  const last = copyOf({ clusterId: 'a', revision }, { kind: 'member', at: new Date(1000).toISOString() })
+  expect(lostObservation(last, served, sinceMs)).toHaveLength(count)
+})

@@ -1,0 +1,30 @@
+import { z } from 'zod'
+import type { ClusterScope } from '../../access/host/etcd-host.ts'
+import { clusterHistory, type PlacedCopy } from './copy.ts'
+import { hasOwnWrites, type HistoryPoint, placeOf } from './place.ts'
+
+const recorded = z.object({ history: clusterHistory })
+
+/**
+ * Returns the state that the last inspection found to be served. If that inspection reported an earlier state as lost,
+ * returns that one instead. Throws if the audit log cannot be read.
+ */
+export async function readLastObservation({
+  context,
+  cluster,
+}: ClusterScope): Promise<PlacedCopy | undefined> {
+  for (const key of (await context.runs?.latest(cluster.name, 'etcd-inspect')) ?? [])
+    for (const { output } of (await context.runs?.actionsOf(key)) ?? []) {
+      const { served, copies = [] } = recorded.safeParse(output).data?.history ?? {}
+      if (served?.at) return copies.find(({ kind }) => kind === 'observation') ?? served
+    }
+  return undefined
+}
+
+/** Returns the observation if the cluster has gone back behind it within the timeline that began at `sinceMs`. */
+export function lostObservation(last: PlacedCopy | undefined, served: HistoryPoint, sinceMs: number) {
+  if (last?.clusterId !== served.clusterId || Date.parse(last.at) < sinceMs) return []
+  const place = placeOf(last, served)
+  const copy: PlacedCopy = { ...last, kind: 'observation', host: '', path: '', keys: [], place, lost: true }
+  return hasOwnWrites(copy) ? [copy] : []
+}

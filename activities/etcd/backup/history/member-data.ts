@@ -1,0 +1,60 @@
+import { attempt } from '../../../common/failure.ts'
+import type { Backups } from '../snapshots/store.ts'
+import type { EtcdHost } from '../../access/host/etcd-host.ts'
+import { readWalSegment } from '../../access/host/wal-end.ts'
+import { copyOf, memberKey, type PlacedCopy } from './copy.ts'
+import { lineageIn } from './expected.ts'
+import { type CopyEvidence, hasOwnWrites, type HistoryPoint, placeOf } from './place.ts'
+import { compareWithServed } from './served.ts'
+import { committedTo } from './compare-logs.ts'
+
+/** A data directory on a host. */
+export interface HostData extends CopyEvidence {
+  readonly host: string
+  readonly path: string
+  readonly memberId: string
+  /** The directory of its write-ahead log; "" if it cannot be read. */
+  readonly wal: string
+  /** The commit index that it reports, if it is running. */
+  readonly commit?: number | undefined
+}
+
+/** Adds the evidence of a directory's log, if both it and the serving member's log can be read. */
+export async function withLogEvidence(serving: EtcdHost, data: HostData): Promise<HostData> {
+  if (data.wal === '') return data
+  const { context } = serving
+  const read = await attempt(async () =>
+    compareWithServed(
+      serving,
+      committedTo(await readWalSegment(context.host(data.host), data.wal, context.signal), data.commit),
+    ),
+  )
+  return 'value' in read ? { ...data, ...read.value } : data
+}
+
+/** True if an operator has accepted the loss of the writes that only this member's data has. */
+export function isGivenUp(found: Backups, { clusterId }: HistoryPoint, data: HostData): boolean {
+  const lineage = lineageIn(found, clusterId)
+  return lineage.eras.some(({ id }) => lineage.record(id)?.givenUp?.includes(memberKey(data)))
+}
+
+/**
+ * Places a member's data. `lost` lists the backups that the cluster no longer continues. The writes of a member that
+ * formed a cluster of its own were never this cluster's, so they do not count as lost. Nor does data whose log ends
+ * in term 1: it has never had a leader.
+ */
+export function placeMember(data: HostData, served: HistoryPoint, lost: readonly PlacedCopy[]): PlacedCopy {
+  const { host, path, memberId, clusterId, log } = data
+  const place = placeOf(data, served, lost.length > 0)
+  const wasServed =
+    lost.some((backup) => backup.clusterId === clusterId) ||
+    (clusterId === served.clusterId && log?.mayHaveWrites === true && !log.hasLeft)
+  return copyOf(data, {
+    kind: 'member',
+    host,
+    path,
+    memberId,
+    place,
+    lost: wasServed && data.term !== 1 && hasOwnWrites({ place }),
+  })
+}

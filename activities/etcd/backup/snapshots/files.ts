@@ -1,0 +1,161 @@
+import { constants, open } from 'node:fs/promises'
+import { dirname } from 'node:path/posix'
+import { Readable } from 'node:stream'
+import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
+import { workersMachine } from '../../../../dsl/inventory/workers-machine.ts'
+import { errorCodeOf, messageOf } from '../../../../dsl/util/text.ts'
+import { ActionError } from '../../../common/failure.ts'
+import type { ActionContext } from '../../../engine/action/action.ts'
+import { measureSize } from '../../../host/inspect/room.ts'
+import { type RemoteHost, whyFailed } from '../../../host/ssh/remote-host.ts'
+import { pipeTo, readOutput } from '../../../host/ssh/streams.ts'
+import { durableFunctions } from '../../../host/files/shell-functions.ts'
+
+/**
+ * Files on a host, in a bucket or on the worker's machine. Calls throw `ActionError` if the location is unreachable.
+ */
+export interface ReadableFiles {
+  /** Describes a path for use in a message: "/srv/a.db on h1". */
+  label(path: string): string
+  /** Undefined if there is no such file. */
+  size(path: string): Promise<number | undefined>
+  /** Throws if the file cannot be read completely. */
+  read(path: string): AsyncIterable<Buffer>
+}
+
+export interface StoredFiles extends ReadableFiles {
+  /** Yields the names of the files and subdirectories that sort after `after`, in order. */
+  list(directory: string, after?: string): AsyncIterable<string>
+  /** Writes a small file atomically, creating its directory if necessary. */
+  put(path: string, content: Buffer): Promise<void>
+  /** Explains why the listings so far may be incomplete. */
+  whyIncomplete?(): Promise<string | undefined>
+  /** Removes files. Returns false if a file is locked, in which case some of the other files may also remain. */
+  remove(directory: string, names: readonly string[]): Promise<boolean>
+}
+
+export interface BucketFiles extends StoredFiles {
+  /** Writes a stream of any size. First aborts any incomplete uploads whose keys start with `leftovers`. */
+  upload(path: string, content: Readable, leftovers: string): Promise<void>
+}
+
+declare module '../../../engine/action/action.ts' {
+  interface SystemClients {
+    /** Returns a backup bucket that the inventory defines for a cluster. `place` is `@NAME`. */
+    bucket(cluster: string, place: string, signal: AbortSignal): BucketFiles
+  }
+}
+
+export type DestinationContext = Pick<ActionContext, 'host' | 'bucket' | 'signal'>
+
+/** Returns the files in a backup destination. `place` is a host name, or `@NAME` for a bucket. */
+export const filesAt = (context: DestinationContext, cluster: string, place: string): StoredFiles =>
+  isNoHost(place)
+    ? context.bucket(cluster, place, context.signal)
+    : hostFiles(context.host(place), context.signal)
+
+/** Like `filesAt`, but `place` can also be the worker's machine. */
+export const readableAt = (context: DestinationContext, cluster: string, place: string): ReadableFiles =>
+  place === workersMachine ? workerFiles : filesAt(context, cluster, place)
+
+/** Joins a directory and a name. The root of a bucket is the directory "". */
+export const pathIn = (directory: string, name: string): string =>
+  directory === '' ? name : `${directory}/${name}`
+
+export const directoryOf = (path: string): string => (path.includes('/') ? dirname(path) : '')
+
+/** Reads a file into memory. Throws `ActionError` if it is larger than `mostBytes`. */
+export async function readWhole(files: ReadableFiles, path: string, mostBytes: number): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  for await (const chunk of files.read(path)) {
+    bytes += chunk.length
+    if (bytes > mostBytes) throw new ActionError(`${files.label(path)} is larger than ${mostBytes} bytes.`)
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+export function hostFiles(host: RemoteHost, signal: AbortSignal): StoredFiles {
+  const label = (path: string): string => `${path} on ${host.name}`
+  const send = async (path: string, script: string, input: Buffer, verb: string): Promise<void> => {
+    const argv = ['sh', '-c', script, 'files', path]
+    const exited = await pipeTo(host, label(path), argv, () => Readable.from([input]), signal)
+    if (exited.code !== 0) throw new ActionError(`${label(path)} could not be ${verb}: ${whyFailed(exited)}.`)
+  }
+  return {
+    label,
+    size: (path) => measureSize(host, path),
+    read: (path) => readOutput(host, ['cat', '--', path], label(path), signal),
+    async *list(directory, after = '') {
+      let rest = ''
+      const argv = ['sh', '-c', listScript, 'list', directory, after]
+      for await (const chunk of readOutput(host, argv, label(directory), signal)) {
+        const lines = `${rest}${chunk.toString('latin1')}`.split('\n')
+        rest = lines.pop() ?? ''
+        yield* lines
+      }
+    },
+    put: (path, content) => send(path, putScript, content, 'written'),
+    async remove(directory, names) {
+      await send(directory, removeScript, Buffer.from(names.map((name) => `${name}\n`).join('')), 'cleared')
+      return true
+    },
+  }
+}
+
+/** Arguments: directory, name to start after. */
+const listScript = String.raw`
+[ -d "$1" ] || exit 0
+[ -r "$1" ] && [ -x "$1" ] || { echo 'permission denied' >&2; exit 1; }
+LC_ALL=C ls -- "$1" | LC_ALL=C awk -v after="x$2" '"x" $0 > after'
+`
+
+/** Argument: path. Writes to a hidden temporary file first, so that `ls` never lists a partial file. */
+const putScript = String.raw`${durableFunctions}
+umask 077
+directory=$(dirname "$1") && make_directory "$directory" && part=$directory/.part-$$ || exit 1
+trap 'rm -f "$part"' EXIT
+cat >"$part" && commit "$part" "$1"
+`
+
+/** Argument: directory, which is also removed if it ends up empty. Stdin: file names without a path. */
+const removeScript = String.raw`${durableFunctions}
+cd -- "$1" || exit 0
+xargs rm -f -- && { cd / && rmdir -- "$1" 2>/dev/null; flush_entry "$1"; }
+`
+
+const workerFiles: ReadableFiles = {
+  label: (path) => `${path} on the worker's machine`,
+  async size(path) {
+    const file = await openOwn(path).catch((error: unknown) => {
+      if (error instanceof Error && errorCodeOf(error.cause) === 'ENOENT') return undefined
+      throw error
+    })
+    try {
+      const found = await file?.stat()
+      return found?.isFile() ? found.size : undefined
+    } finally {
+      await file?.close()
+    }
+  },
+  async *read(path) {
+    const file = await openOwn(path)
+    try {
+      yield* file.createReadStream()
+    } catch (cause) {
+      throw unreadable(path, cause)
+    }
+  },
+}
+
+/** Opens with O_NONBLOCK, because opening a named pipe would otherwise block until there is a writer. */
+const openOwn = (path: string) =>
+  open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch((cause: unknown) => {
+    throw unreadable(path, cause)
+  })
+
+const unreadable = (path: string, cause: unknown): ActionError =>
+  new ActionError(`${workerFiles.label(path)} cannot be read (${errorCodeOf(cause) || messageOf(cause)}).`, {
+    cause,
+  })

@@ -1,0 +1,82 @@
+import { isIP } from 'node:net'
+import { bareAddress, bracketed, comparable } from '../../../../dsl/util/address.ts'
+import type { Changes } from '../formats/changes.ts'
+import { hostnameOf, urlsIn } from '../formats/urls.ts'
+
+interface Known {
+  /** The hosts that have a member. */
+  readonly hosts: readonly string[]
+  /** Current addresses by host, including spares. */
+  readonly present: Readonly<Record<string, string>>
+}
+
+/** Parses `HOST=ADDRESS` strings into the new addresses by host. Errors are returned in `problems`. */
+export function readAddresses(texts: readonly string[], { hosts, present }: Known) {
+  const addresses: Record<string, string> = {}
+  const problems: string[] = []
+  for (const text of texts) {
+    const [, host = '', given = ''] = /^\s*([^=\s]+)\s*=\s*(\S+)\s*$/.exec(text) ?? []
+    const address = bareAddress(given)
+    const holder = Object.keys(present).find((other) => other !== host && present[other] === address)
+    const again = Object.keys(addresses).find((other) => addresses[other] === address)
+    if (host === '') problems.push(`"${text}" is not in the form HOST=ADDRESS, for example h1=10.1.0.1.`)
+    else if (!hosts.includes(host))
+      problems.push(
+        `${host} has no member, so you only need to change its address in the inventory. The hosts with members are ${hosts.join(', ')}.`,
+      )
+    else if (isIP(address) === 0)
+      problems.push(`The new address of ${host} must be an IP address, but got "${given}".`)
+    else if (Object.hasOwn(addresses, host)) problems.push(`${host} is listed more than once.`)
+    else if (holder !== undefined) problems.push(`${address} is the address of ${holder} in the inventory.`)
+    else if (again !== undefined) problems.push(`${address} is specified for both ${again} and ${host}.`)
+    else addresses[host] = address
+  }
+  return { addresses, problems }
+}
+
+interface Readdressed {
+  /** The current etcd configuration on the host. */
+  readonly present: ReadonlyMap<string, string>
+  readonly former: string
+  readonly next: string
+  /** Maps each host's old address to its new one. */
+  readonly all: ReadonlyMap<string, string>
+}
+
+/**
+ * Returns the etcd settings that change with the host's new address. With `both`, etcd also keeps listening on the old
+ * address.
+ */
+export function readdressed({ present, former, next, all }: Readdressed, both = false): Changes {
+  const own = new Map([[former, both ? [next, former] : [next]]])
+  const others = new Map([...all].map(([from, to]) => [from, [to]] as const))
+  const changes = [...listening, ...advertised].flatMap((flag) => {
+    const value = present.get(flag)
+    if (value === undefined) return []
+    const changed = withHosts(value, listening.includes(flag) ? own : others)
+    return changed === comparable(value) ? [] : [[flag, changed] as const]
+  })
+  return Object.fromEntries(changes)
+}
+
+/** The etcd settings that contain member addresses. Source: etcd's configuration flags. */
+const listening = ['listen-peer-urls', 'listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls']
+const advertised = ['initial-advertise-peer-urls', 'advertise-client-urls', 'initial-cluster']
+
+/** Replaces the hosts in a list of URLs or `NAME=URL` pairs. A host with several replacements gets one URL for each. */
+function withHosts(list: string, hosts: ReadonlyMap<string, readonly string[]>): string {
+  const urls = comparable(list)
+    .split(',')
+    .flatMap((url) => {
+      const [, head = '', host = '', port = ''] = /^(.*:\/\/)(\[[^\]]*\]|[^:/]*)(.*)$/.exec(url) ?? []
+      const replaced = hosts.get(bareAddress(host))
+      return replaced === undefined ? [url] : replaced.map((each) => `${head}${bracketed(each)}${port}`)
+    })
+  return [...new Set(urls)].join(',')
+}
+
+/** Returns the hosts in a list of URLs. */
+export const hostsOfUrls = (list = ''): readonly string[] =>
+  urlsIn(list)
+    .filter((url) => URL.canParse(url))
+    .map(hostnameOf)

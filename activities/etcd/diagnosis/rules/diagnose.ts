@@ -1,0 +1,102 @@
+import { judgeSetup } from './inventory.ts'
+import { explain, type RuleFinding, found, upkeep, type FindingContext } from '../../findings/explain.ts'
+import { run } from '../../findings/remedies.ts'
+import type { Observation } from '../observe/observation.ts'
+import { judgeHistory, judgeBackupLag } from './history.ts'
+import { judgeDisks, judgeHosts, judgeLeftovers, judgeNextStart } from './hosts.ts'
+import { judgeEnded } from './member-down.ts'
+import { judgeClosed, judgeMembers } from './members.ts'
+import { judgePeering } from './peers.ts'
+import { judgeSpace } from './quota.ts'
+import { decideRecovery, judgeSplit } from './recovery.ts'
+import { confirming } from './replacement.ts'
+import { hasEnded } from './standing.ts'
+import { judgeSize, judgeVersions } from './versions.ts'
+import { type Finding, manualRemedy } from '../../../engine/action/finding.ts'
+import { judgePatroni } from './patroni.ts'
+import { diagnoseManaged } from './managed.ts'
+
+/** Applies all rules to an observation. Returns the findings in the order in which they should be handled. */
+export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine']): readonly Finding[] {
+  if (seen.managed) return diagnoseManaged(seen, seen.managed, findingContextOf(seen))
+  const rules = seen.quorum.lost === 'no' ? withQuorum : withoutQuorum
+  const others = seen.etcd.split ? [judgeSplit(seen)] : rules(seen)
+  const loss = seen.quorum.lost === 'no' ? judgeHistory(seen) : undefined
+  // The other remedies assume that the served data is right, and could discard the copy that is.
+  const beside = others.filter(({ code }) => code !== 'member-host-unreachable')
+  const applying = loss ? [loss, ...beside.map((one) => ({ ...one, remedies: [] }))] : others
+  const all = applying.map((one) => explain(one, findingContextOf(seen, sshLine)))
+  const urgent = all.filter(({ severity }) => severity === 'urgent')
+  // Runbooks refuse a cluster that has problems, so a problem that no rule explains must still be reported.
+  const unexplained = (urgent.length > 0 ? [] : seen.etcd.findings).map((one): Finding => ({
+    ...one,
+    severity: seen.etcd.healthy ? 'upkeep' : 'urgent',
+    remedy: manualRemedy,
+  }))
+  // An urgent finding often explains a difference, and editing the inventory would then be the wrong remedy.
+  const differences = (urgent.length > 0 ? [] : seen.hosts)
+    .flatMap((host) => judgeSetup(seen, host))
+    .map((one) => explain(upkeep(one), findingContextOf(seen)))
+  return [...urgent, ...unexplained, ...all.filter(({ severity }) => severity === 'upkeep'), ...differences]
+}
+
+function withQuorum(seen: Observation): readonly RuleFinding[] {
+  const nextStart = seen.hosts.flatMap(judgeNextStart)
+  const hasScript = ({ remedies }: RuleFinding): boolean => remedies.some((remedy) => 'script' in remedy)
+  const { stopped: hosts } = seen.controlPlane
+  const restart = run('kubernetes-restore', confirming(seen.hosts))
+  return [
+    ...judgeDisks(seen),
+    ...nextStart.filter(hasScript),
+    ...judgeClosed(seen),
+    ...judgeMembers(seen),
+    ...(hosts.length > 0 ? [found('control-plane-stopped', { hosts }, restart)] : []),
+    ...nextStart.filter((one) => !hasScript(one)),
+    ...judgeHosts(seen),
+    ...judgeSpace(seen),
+    ...judgePatroni(seen),
+    ...judgeBackupLag(seen),
+    ...judgeVersions(seen),
+    ...judgeSize(seen),
+    ...judgeLeftovers(seen),
+  ]
+}
+
+function withoutQuorum(seen: Observation): readonly RuleFinding[] {
+  const { finding } = decideRecovery(seen)
+  const isOther = ({ code }: RuleFinding) =>
+    code !== 'certificates-expire' || finding.code !== 'quorum-certificates-expired'
+  const others = seen.hosts.filter(({ member, host }) => member !== '' && host !== finding.evidence['host'])
+  return [
+    ...judgeDisks(seen),
+    finding,
+    ...seen.etcd.members
+      .filter(({ started, isLearner }) => !started && !isLearner)
+      .map(({ id, peerUrls }) => found('voter-never-started', { id, peerUrls })),
+    ...others.flatMap((host) => (hasEnded(host) ? judgeEnded(seen, host) : (judgePeering(seen, host) ?? []))),
+    ...seen.hosts.flatMap(judgeNextStart),
+    ...judgeHosts(seen).filter(isOther),
+  ]
+}
+
+/** Facts about a host that come from the members' responses rather than from the host itself. */
+const ofMembers: ReadonlySet<string> = new Set([
+  'why',
+  'reason',
+  'id',
+  'peerUrls',
+  'quorum',
+  'voters',
+  'answerMs',
+])
+
+export function findingContextOf(
+  { cluster, at, hosts }: Observation,
+  sshLine?: FindingContext['sshLine'],
+): FindingContext {
+  const timeOf = (fact: string, name: string): string => {
+    const host = ofMembers.has(fact) ? undefined : hosts.find((each) => each.host === name)
+    return (fact === 'log' || fact === 'exit' ? host?.lastStart.at : '') || (host?.at ?? at)
+  }
+  return { cluster, timeOf, ...(sshLine && { sshLine }) }
+}

@@ -1,0 +1,61 @@
+import { copyText, lostCopies, type PlacedCopy, movedAside } from '../../backup/history/copy.ts'
+import { found, type RuleFinding, upkeep } from '../../findings/explain.ts'
+import { afterRepair, run, type RunProposal } from '../../findings/remedies.ts'
+import type { Observation } from '../observe/observation.ts'
+import { confirming } from './replacement.ts'
+import { isUnmounted } from './standing.ts'
+
+/** Describes the lost copies: every member, and the best backup or observation. */
+export function newerTexts(lost: readonly PlacedCopy[]): readonly string[] {
+  const best = lost.find(({ kind }) => kind !== 'member')
+  return lost.filter((one) => one.kind === 'member' || one === best).map(copyText)
+}
+
+export const restoreOver = ({ hosts }: Observation, inputs: RunProposal['inputs'] = {}): RunProposal => ({
+  ...run('etcd-restore-over', { ...inputs, ...confirming(hosts) }),
+  discards: 'writes',
+})
+
+export const judgeBackupLag = ({ lagging = [] }: Observation): readonly RuleFinding[] =>
+  lagging.map((one) => upkeep(found('backup-lags', one)))
+
+/** Diagnoses a cluster that is serving, but has lost committed writes. */
+export function judgeHistory(seen: Observation): RuleFinding | undefined {
+  const { cluster, history, hosts } = seen
+  const lost = lostCopies(history)
+  if (!history || lost.length === 0) return undefined
+  const copies = lost.filter(({ kind }) => kind !== 'observation')
+  const unmounted = hosts.filter(isUnmounted).map(({ host }) => host)
+  const unseen = hosts
+    .filter(({ member, reachable }) => member !== '' && !reachable && !seen.etcd.byName[member]?.healthy)
+    .map(({ host }) => host)
+  const restorable = copies.length > 0
+  const overtaken = restorable && unmounted.length === 0 && copies.every((one) => one.overtaken)
+  const served = copyText({ ...history.served, at: '' })
+  const aside = movedAside(history).map(copyText)
+  const evidence = {
+    aside,
+    cluster,
+    served,
+    newer: newerTexts(lost),
+    unmounted,
+    unseen,
+    restorable,
+    overtaken,
+  }
+  if (seen.managed)
+    return found(
+      'writes-lost',
+      { ...evidence, unseen: [], aside: [], managedBy: seen.managed.by },
+      restorable ? { runbook: 'etcd-export-snapshot' } : { ...run('etcd-accept-loss'), discards: 'writes' },
+    )
+  if (unmounted.length + unseen.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
+  if (!restorable && aside.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
+  if (copies.every(({ superseded }) => superseded))
+    return found('writes-lost', evidence, { ...run('etcd-accept-loss'), discards: 'writes' })
+  return found(
+    'writes-lost',
+    evidence,
+    overtaken || aside.length > 0 ? afterRepair(restoreOver(seen)) : restoreOver(seen),
+  )
+}

@@ -1,0 +1,83 @@
+import { isLoopback } from '../../../../dsl/util/address.ts'
+import { certificateBlocks } from '../../../common/pem.ts'
+import { certificatesIn, isSignedBy, missingUses } from '../../../host/inspect/judge-certificate.ts'
+import { found, type RuleFinding, upkeep } from '../../findings/explain.ts'
+import { afterRepair, run } from '../../findings/remedies.ts'
+import type { Observation, ObservedHost } from '../observe/observation.ts'
+import { parseUrl } from '../../config/formats/urls.ts'
+
+export const renewCertificates = afterRepair(run('etcd-renew-certificates', { certificates: 'DIRECTORY' }))
+
+/** Finds the setting, certificate or path that cuts a member off from its peers. Only call it for an unhealthy member. */
+export const judgePeering = (seen: Observation, host: ObservedHost): RuleFinding | undefined =>
+  judgeListeners(seen, host) ??
+  judgeTrust(seen, host) ??
+  judgeClientUse([host], 'peers') ??
+  judgePackets(seen, host)
+
+function judgePackets({ ways }: Observation, { member, host }: ObservedHost): RuleFinding | undefined {
+  const paths = ways
+    .filter(({ from, to, dropsLarge }) => dropsLarge && [from, to].includes(host))
+    .map(({ from, to }) => `from ${from} to ${to}`)
+  return paths.length === 0 ? undefined : found('peer-packets-dropped', { member, host, paths })
+}
+
+/** Checks only for a wrong scheme or a loopback address, because NAT may map any address or port to the listener. */
+function judgeListeners({ etcd }: Observation, seen: ObservedHost): RuleFinding | undefined {
+  const { member, host, calledAt, advertised, listens } = seen
+  const urls = [etcd.byName[member]?.peerUrls ?? [], calledAt, advertised].find((some) => some[0]) ?? []
+  const listeners = listens.flatMap((url) => parseUrl(url) ?? [])
+  const isUnserved = (text: string): boolean => {
+    const url = parseUrl(text)
+    const onPort = listeners.filter(({ port }) => port === url?.port)
+    if (!url || onPort.length === 0) return false
+    return onPort.every(
+      ({ scheme, address }) => scheme !== url.scheme || (isLoopback(address) && !isLoopback(url.address)),
+    )
+  }
+  return urls.length > 0 && urls.every(isUnserved)
+    ? found('peer-url-not-served', { member, host, urls, listens })
+    : undefined
+}
+
+/** Finds a CA mismatch, and attributes it to the member that disagrees with most of the others. */
+function judgeTrust({ hosts }: Observation, own: ObservedHost): RuleFinding | undefined {
+  const rejects = (one: ObservedHost, other: ObservedHost): boolean => {
+    const [authorities, chain] = [one.tls['peer-trusted-ca-file']?.pem, other.tls['peer-cert-file']?.pem]
+    if (!authorities || !chain) return false
+    return !certificateBlocks(chain).some((certificate) => isSignedBy(certificate, authorities))
+  }
+  const others = hosts.filter(({ member, host }) => member !== '' && host !== own.host)
+  const most = (test: (other: ObservedHost) => boolean): readonly string[] => {
+    const names = others.filter(test).map(({ host }) => host)
+    return 2 * names.length > others.length ? names : []
+  }
+  const [rejectedBy, rejected] = [most((other) => rejects(other, own)), most((other) => rejects(own, other))]
+  if (rejectedBy.length + rejected.length === 0) return undefined
+  const [certificate, ca] = [own.tls['peer-cert-file']?.path, own.tls['peer-trusted-ca-file']?.path]
+  const { member, host } = own
+  return found('peer-ca-differs', { member, host, certificate, ca, rejectedBy, rejected })
+}
+
+/**
+ * Finds certificates that are not valid for client authentication. This matters if client certificates are verified,
+ * because a member connects as a client both to its peers and, for the HTTP gateway, to itself.
+ * Source: etcd, "Transport security model", and etcd-io/etcd#9785.
+ */
+export function judgeClientUse(
+  hosts: readonly ObservedHost[],
+  refusedBy: 'peers' | 'gateway',
+): RuleFinding | undefined {
+  const prefix = refusedBy === 'peers' ? 'peer-' : ''
+  const files = hosts.flatMap(({ member, host, tls }) => {
+    const file = tls[`${prefix}client-cert-file`] ?? tls[`${prefix}cert-file`]
+    const isVerified = member !== '' && tls[`${prefix}trusted-ca-file`] !== undefined
+    const uses = certificatesIn(file?.pem ?? '')
+      .slice(0, 1)
+      .flatMap(missingUses)
+    return isVerified && uses.includes('client') ? { host, text: `${file?.path} on ${host}` } : []
+  })
+  if (!files[0]) return undefined
+  const evidence = { host: files[0].host, certificates: files.map(({ text }) => text), refusedBy }
+  return upkeep(found('certificate-lacks-client-use', evidence, renewCertificates), refusedBy === 'gateway')
+}

@@ -1,0 +1,257 @@
+import { z } from 'zod'
+import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
+import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
+import { refuseLogElsewhere } from '../../config/files/logs-elsewhere.ts'
+import { initialClusterText } from '../../config/files/member-settings.ts'
+import { findPeerUrls } from '../../config/files/member-urls.ts'
+import { hostsOf } from '../../access/client/pool.ts'
+import { attempt, RefusedError } from '../../../common/failure.ts'
+import { fieldsOf, listOf, textOf } from '../../../common/given.ts'
+import { clusterNamed } from '../../../common/look-up.ts'
+import { layoutOn } from '../../access/client/look-up.ts'
+import { refuseStaticPod } from '../../access/managers/static-pod.ts'
+import { acknowledgeUnreachable } from '../../quorum/guards/acknowledge.ts'
+import { serviceManager } from '../../access/managers/manager.ts'
+import { canRestore } from './can-restore.ts'
+import { type RecoveryChoice, recoveryChoice } from './choice.ts'
+import { unknownAbout, manifestViews } from './named-snapshot.ts'
+import { placementSentences } from '../survey/sentences.ts'
+import { restoreToken } from './restore-stage.ts'
+import { noSavedSettings, savedSettings } from '../../config/files/saved-settings.ts'
+import { endpointsOn } from '../../applications/clients/endpoints.ts'
+import { findKnownServers } from '../../applications/clients/patroni-servers.ts'
+import { knownServers } from '../../applications/patroni/hold.ts'
+import { backupView } from '../../backup/snapshots/view.ts'
+
+export const placement = z.strictObject({
+  seats: z
+    .array(
+      z.strictObject({
+        member: z.string().describe('The member'),
+        former: z
+          .string()
+          .describe(
+            'The member name in the inventory. A static pod that moves to another host is renamed after that host',
+          ),
+        host: z.string().describe('The host to run it on'),
+        from: z.string().describe('Its host in the inventory'),
+        model: z
+          .string()
+          .describe('The host whose configuration to copy: its own, or another reachable host'),
+        moved: z.boolean().describe('True if the member is assigned a different host than in the inventory'),
+      }),
+    )
+    .describe('The members that are assigned a host'),
+  hosts: z.array(z.string()).describe('The hosts of these members'),
+  endpointsBefore: z.array(z.string()).default([]).describe("The old members' client URLs"),
+  endpoints: z.array(z.string()).default([]).describe("The restored members' client URLs"),
+  hasPatroni: z.boolean().default(false).describe('True if the inventory declares Patroni'),
+  patroni: knownServers
+    .default([])
+    .describe('The Patroni servers to put on hold, even if the data lacks their keys'),
+  saved: savedSettings
+    .default(noSavedSettings)
+    .describe('The settings in the backup, if no host has a configuration to copy'),
+  newPrograms: z
+    .array(z.string())
+    .describe(
+      'Assigned spares on which etcd must be installed first. Each spare needs the same version as its `model` host',
+    ),
+  snapshotUnknown: z
+    .array(z.string())
+    .describe('Warnings about what cannot be determined about the snapshot'),
+  backups: z
+    .array(backupView)
+    .default([])
+    .describe("Details from the snapshot's manifest; empty if there is none"),
+  snapshotPlain: z
+    .boolean()
+    .describe('True if the snapshot can be verified in place: it is not packed and has a hash'),
+  left: z.array(z.string()).describe('Members left without a host, to be re-added later'),
+  moves: z
+    .array(z.strictObject({ former: z.string(), member: z.string(), host: z.string() }))
+    .describe('Inventory changes: the moved members, followed by the members left without a host (host "")'),
+  placement: z
+    .string()
+    .describe('A clause that says where each member will run and which members have no host'),
+  outlook: z
+    .string()
+    .describe(
+      'Where each member will run, followed by sentences on the failure tolerance and the members without a host',
+    ),
+  initialCluster: z.string().describe('The value for --initial-cluster: each member with its peer URL'),
+  token: z.string().describe('The initial cluster token, unique to this run'),
+  at: z.record(z.string(), z.string()).describe('Host of each member, as an input of etcd.inspect'),
+})
+
+export const recoverPlan = defineAction({
+  name: 'recover.plan',
+  title: 'choose the hosts of the restored cluster',
+  doc: "Chooses a host for each member of the cluster to restore. A member keeps its own host if that host is reachable over SSH. Otherwise, the member is assigned a reachable spare. If there is no spare, the member is left without a host and the cluster starts with fewer members. Returns the initial cluster and the token for the restore. Refuses if a host is unreachable and not listed in acknowledgeUnreachable, or if a member's write-ahead log is not where the inventory specifies. Also refuses if a host's etcd version is too old for the data, if a host has too little free space, or if a spare cannot start its member. Changes nothing.",
+  effect: 'read',
+  needs: ['host'],
+  names: { snapshotHost: 'location', survivor: 'host' },
+  recovery: 'plan',
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    acknowledgeUnreachable,
+    snapshotHost: z
+      .string()
+      .default('')
+      .describe('The host of the snapshot to restore, @NAME for a bucket, or @worker, if known'),
+    snapshotPath: z.string().default('').describe('Path of that snapshot'),
+    survivor: z.string().default('').describe('The host whose data to restore, instead of a snapshot'),
+    choice: recoveryChoice
+      .optional()
+      .describe(
+        'The output of recover.choose. Replaces the other inputs. Hosts that were unreachable during the survey are not contacted again',
+      ),
+  }),
+  output: placement,
+  example: { cluster: 'demo', acknowledgeUnreachable: ['host-3'] },
+  // Runbook tests can omit these outputs.
+  complete: (given) => {
+    const seats = listOf(given['seats'])
+      .map(fieldsOf)
+      .map((seat) => ({ former: textOf(seat['member']), ...seat }))
+    const placed = seats.map((seat) => ({ member: '', host: '', moved: false, ...seat }))
+    const blank = {
+      saved: noSavedSettings,
+      newPrograms: [],
+      backups: [],
+      snapshotUnknown: [],
+      snapshotPlain: true,
+      hosts: [],
+      endpointsBefore: [],
+      endpoints: [],
+      patroni: [],
+    }
+    return { ...blank, ...summaryOf(placed, listOf(given['left']).map(textOf)), ...given, seats }
+  },
+  timeoutMs: 10 * 60_000,
+  run: async ({ cluster: name, choice, ...given }, context) => {
+    const listed = clusterNamed(context.inventory, name)
+    // The `start` method does not move any member.
+    const cluster =
+      choice?.way === 'start' || choice?.way === 'none' ? { ...listed, members: {}, spares: [] } : listed
+    const { acknowledgeUnreachable: acknowledged, ...source } = choice ? inputsIn(choice) : given
+    const silent = choice?.survey.unreachable ?? (await findUnreachable(context, cluster))
+    const unreachable = hostsOf(cluster).filter((host) => silent.includes(host))
+    const open = unreachable.filter((host) => !acknowledged.includes(host))
+    if (open.length > 0) {
+      throw new RefusedError(
+        `${open.join(', ')} cannot be reached, so etcd there cannot be fenced. Bring the host back, or make sure that etcd will never start there again with its old data and add the host to acknowledgeUnreachable.`,
+        { code: 'host-unreachable' },
+      )
+    }
+    const blank = (choice?.survey.hosts ?? []).flatMap(({ host, unconfigured }) => (unconfigured ? host : []))
+    const { seats, left } = placeMembers(cluster, unreachable, blank)
+    const read = new Set(seats.flatMap(({ host, model }) => [host, model]))
+    await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
+    await refuseLogElsewhere(context, cluster, [...read])
+    const hasModel = seats.some(({ model }) => !blank.includes(model))
+    const { answer, newPrograms, snapshot, saved } = await canRestore(context, cluster, {
+      seats,
+      hasModel,
+      ...source,
+    })
+    if (answer.is !== 'yes')
+      throw new RefusedError(`${name} cannot be restored in its current state. ${answer.why}`, {
+        code: 'restore-impossible',
+      })
+    const peersOf = async ({ member, host, model }: MemberPlacement) =>
+      [member, await findPeerUrls(context, cluster, { from: model, host })] as const
+    const peers = await Promise.all(seats.map(peersOf))
+    return {
+      seats,
+      ...summaryOf(seats, left),
+      newPrograms,
+      saved: saved ?? noSavedSettings,
+      snapshotUnknown: snapshot ? unknownAbout(snapshot) : [],
+      backups: manifestViews(snapshot?.backup).map((view) => ({ ...view, state: 'unread' as const })),
+      snapshotPlain: snapshot?.packings.length === 0 && !snapshot.isBare,
+      hosts: seats.map(({ host }) => host),
+      endpointsBefore: endpointsOn(listed, Object.values(listed.members)),
+      endpoints: endpointsOn(
+        listed,
+        seats.length > 0 ? seats.map(({ host }) => host) : Object.values(listed.members),
+      ),
+      hasPatroni: (listed.after.patroni ?? []).length > 0,
+      patroni: await findKnownServers(
+        { context, cluster: listed },
+        { isServing: choice?.survey.lost === false, counted: choice?.survey.newestBackup.leased?.patroni },
+      ),
+      initialCluster: initialClusterText(Object.fromEntries(peers)),
+      token: restoreToken(context),
+      at: Object.fromEntries(
+        seats.flatMap(({ former, member, host }) => [
+          [former, ''],
+          [member, host],
+        ]),
+      ),
+    }
+  },
+})
+
+const summaryOf = (seats: readonly Omit<MemberPlacement, 'from' | 'model'>[], left: string[]) => ({
+  left,
+  ...placementSentences(seats, left),
+  moves: [
+    ...seats.filter(({ moved }) => moved).map(({ former, member, host }) => ({ former, member, host })),
+    ...left.map((member) => ({ former: member, member, host: '' })),
+  ],
+})
+
+const inputsIn = ({ way, host, path, ...choice }: RecoveryChoice) => ({
+  acknowledgeUnreachable: choice.acknowledgeUnreachable,
+  snapshotHost: host,
+  snapshotPath: way === 'snapshot' ? path : '',
+  survivor: way === 'survivor' ? host : '',
+})
+
+async function findUnreachable(context: ActionContext, cluster: Cluster): Promise<readonly string[]> {
+  const hosts = hostsOf(cluster)
+  const probe = { reads: true, argv: ['true'], privileged: true } as const
+  const answers = await Promise.all(hosts.map((host) => attempt(() => context.host(host).exec(probe))))
+  return hosts.filter((_, at) => !('value' in (answers[at] ?? {})))
+}
+
+type MemberPlacement = z.output<typeof placement>['seats'][number]
+
+/** Assigns each member to its own host, or to a reachable spare if its own host is unreachable. `blank` hosts need a configuration. */
+export function placeMembers(
+  cluster: Pick<Cluster, 'members' | 'spares'> & Partial<Pick<Cluster, 'etcd'>>,
+  unreachable: readonly string[],
+  blank: readonly string[] = [],
+): { readonly seats: MemberPlacement[]; readonly left: string[] } {
+  const reachable = Object.values(cluster.members).filter((host) => !unreachable.includes(host))
+  const configured = reachable.find((host) => !blank.includes(host))
+  const spares = cluster.spares.filter((host) => !unreachable.includes(host))
+  // kubeadm names each member after its node. A member that kept a lost node's name would stop that node from
+  // rejoining.
+  const isNamedAfterHost = (host: string): boolean => {
+    const layout = cluster.etcd?.[host]
+    if (layout === undefined || Object.hasOwn(cluster.members, host)) return false
+    return serviceManager(layout.service).isSetUpByKubeadm === true
+  }
+  const seats: MemberPlacement[] = []
+  const left: string[] = []
+  for (const [member, from] of Object.entries(cluster.members)) {
+    const host = unreachable.includes(from) ? spares.shift() : from
+    if (host === undefined) left.push(member)
+    else
+      seats.push({
+        member: host !== from && isNamedAfterHost(host) ? host : member,
+        former: member,
+        host,
+        from,
+        model:
+          host === from && !blank.includes(host)
+            ? host
+            : (configured ?? (host === from ? host : (reachable[0] ?? host))),
+        moved: host !== from,
+      })
+  }
+  return { seats, left }
+}

@@ -1,8 +1,0 @@
-#!/bin/sh
-# Runs a command without stdin and, if that succeeds, a second command.
-# Arguments: the number of words in the first command, followed by both commands.
-
-count=$1; shift
-. ../managers/two-commands.sh
-
-first "$count" "$@" </dev/null && second "$count" "$@"
