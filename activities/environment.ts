@@ -7,7 +7,7 @@ import type { RecordedRuns, SharedInventory } from './engine/action/action.ts'
 import type { ClusterKind } from './engine/action/kind.ts'
 import { type RecordPort, redactedRecord } from './engine/action/record.ts'
 import { createHosts, type Hosts, type HostsOptions } from './host/ssh/hosts.ts'
-import { type Environment, joined } from './engine/action/environment.ts'
+import { type Environment, mergePluginParts } from './engine/action/environment.ts'
 import { plugins } from './plugins.ts'
 import type { Plugin } from './engine/action/plugin.ts'
 import { defaultKind } from '../dsl/systems.ts'
@@ -72,7 +72,7 @@ export function createEnvironment(options: EnvironmentOptions): Environment {
 /** Returns new connections to the members, as fields of an environment. The caller closes them. */
 export function connectPlugins(environment: Pick<Environment, 'inventory' | 'hosts'>) {
   const connections = Object.values(plugins).flatMap(({ connect }) => connect?.(environment) ?? [])
-  return { ...joined(connections.map(({ pools }) => pools)), connections }
+  return { ...mergePluginParts(connections.map(({ pools }) => pools)), connections }
 }
 
 /** Returns undefined for a kind that is defined in YAML. */

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { PutObjectCommand } from '@aws-sdk/client-s3'
 import { collect, inOrder } from '../activities/common/in-order.ts'
 import { chainAt } from '../activities/etcd/backup/continuous/chain.ts'
-import { encodeSegment, markOf } from '../activities/etcd/backup/continuous/piece.ts'
+import { encodeSegment, eventsFingerprint } from '../activities/etcd/backup/continuous/piece.ts'
 import { setBackup, startStore } from '../lab/object-store.ts'
 import { provideConda } from '../lab/programs/conda-programs.ts'
 import { textOf } from '../activities/common/given.ts'
@@ -70,7 +70,7 @@ export function generateSegment({
   const end = {
     last: from + (second + 1) * writes,
     wholeMs: endMs + second,
-    mark: markOf(revisions.at(-1)?.events ?? []),
+    mark: eventsFingerprint(revisions.at(-1)?.events ?? []),
   }
   return encodeSegment(end, { revisions, leases: {} }, undefined)
 }

@@ -7,7 +7,7 @@ import { type ResolvedCommand, UsageError } from './command.ts'
 import { normalizeArguments, readCommandLine } from './command-line.ts'
 import { commands } from './commands/all.ts'
 import { commandHelp } from './commands/help.ts'
-import { directoryOf } from './commands/lab/running-lab.ts'
+import { labDirectory } from './commands/lab/running-lab.ts'
 import { readInputs } from './files/read-inputs.ts'
 import { quorate } from '../test/support/command.ts'
 
@@ -184,7 +184,7 @@ test('a hosts lab is found by every path to its directory', () => {
       `${directory}-link`,
     ]) {
       const { flags } = readCommandLine(['lab', 'hosts', 'status', '--directory', path], commands)
-      expect(directoryOf({ flags, environment: {} })).toBe(directory)
+      expect(labDirectory({ flags, environment: {} })).toBe(directory)
     }
   } finally {
     rmSync(`${directory}-link`)

@@ -13,7 +13,7 @@ export class CommandEnded extends Error {
 }
 
 /** Maps an error to a user-facing message and an exit code. The stack trace is included only with QUORATE_DEBUG. */
-export function explain(
+export function explainError(
   error: unknown,
   environment: NodeJS.ProcessEnv,
 ): { readonly text: string; readonly code: ExitCode } {

@@ -31,7 +31,7 @@ export function limitOf(flags: Flags, preset: number): number {
 }
 
 /** Parses a duration into milliseconds. On failure, throws a `UsageError` that cites the flag or variable `name`. */
-export function durationOf(name: string, text: string): number {
+export function parseDurationFlag(name: string, text: string): number {
   const ms = parseDuration(text)
   if (ms !== undefined) return ms
   throw new UsageError(`${name} is "${text}". ${durationHint(text)}`)
@@ -39,7 +39,7 @@ export function durationOf(name: string, text: string): number {
 
 /** Parses a positive duration into milliseconds. Throws a `UsageError` that mentions `name`. */
 export function positiveDurationOf(name: string, text: string): number {
-  const ms = durationOf(name, text)
+  const ms = parseDurationFlag(name, text)
   if (ms > 0) return ms
   throw new UsageError(`${name} is "${text}", but must be greater than 0.`)
 }
@@ -48,7 +48,7 @@ export function positiveDurationOf(name: string, text: string): number {
  * Parses a date (`2026-11-22`), a time (`2026-11-22T03:00Z`) or an age (`30d`) into milliseconds since the epoch.
  * Throws `UsageError`.
  */
-export function momentOf(flag: string, text: string | undefined): number | undefined {
+export function parseTimeFlag(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   const ageMs = parseDuration(text)
   if (ageMs !== undefined) return Date.now() - ageMs

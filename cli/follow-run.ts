@@ -3,7 +3,7 @@ import type { RunSnapshot } from '../client/run.ts'
 import { type Invocation, type ExitCode, exitCodes } from './command.ts'
 import { currentUser } from './identity.ts'
 import { withInterrupt } from './interrupt.ts'
-import { codeOf, runJson } from './run-outcome.ts'
+import { exitCodeOf, runJson } from './run-outcome.ts'
 import { shortId } from './view/short-id.ts'
 
 export const runHelp = 'RUN is a full or partial run ID. You can omit it if exactly one run is active.'
@@ -61,7 +61,7 @@ export async function watchToEnd(
     if (interrupt.aborted || left === exitCodes.interrupted)
       return local ? exitCodes.interrupted : leave(last, id, terminal.err)
     if (last === undefined || (last.open && left !== undefined)) return exitCodes.unreachable
-    return codeOf(last)
+    return exitCodeOf(last)
   })
 }
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { workerEnvironment } from './commands/worker.ts'
 import { loadLocalRunbook } from './files/runbook-files.ts'
 import { announceUp, homeDirectory, readUp, type Up } from './home.ts'
-import { codeOf } from './run-outcome.ts'
+import { exitCodeOf } from './run-outcome.ts'
 
 let home: string
 beforeAll(() => {
@@ -120,5 +120,5 @@ test.each([
   ['was given wrong inputs', ended('failed', 'InputError'), 2],
   ['found the cluster locked', ended('failed', 'ClusterLocked'), 5],
 ])('the exit code of a run that %s', (_how, snapshot, code) => {
-  expect(codeOf(snapshot)).toBe(code)
+  expect(exitCodeOf(snapshot)).toBe(code)
 })

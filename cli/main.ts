@@ -3,7 +3,7 @@ import { exitCodes } from './command.ts'
 import { commandHelp } from './commands/help.ts'
 import { commands } from './commands/all.ts'
 import { normalizeArguments, readCommandLine } from './command-line.ts'
-import { explain } from './errors.ts'
+import { explainError } from './errors.ts'
 import { processTerminal } from './view/terminal.ts'
 import { applySettings } from './settings.ts'
 
@@ -29,7 +29,7 @@ export async function main(argv: readonly string[]): Promise<number> {
       (await import('../activities/common/http/fetch-proxy.ts')).useProxies(environment)
     return await command.run({ positionals, flags, terminal, environment })
   } catch (error) {
-    const { text, code } = explain(error, environment)
+    const { text, code } = explainError(error, environment)
     terminal.err(text)
     if (argv.includes('--json')) terminal.out(JSON.stringify({ error: text, code }))
     return code

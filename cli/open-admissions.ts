@@ -4,7 +4,7 @@ import { parseStored } from '../audit/record/sql.ts'
 import type { TemporalConnection } from '../client/connection.ts'
 import { fetchRun } from '../audit/collect/fetch-run.ts'
 import { loadedIn } from '../audit/collect/read-history.ts'
-import { programText, runBegan } from '../audit/record/from-run.ts'
+import { programBlob, runBegan } from '../audit/record/from-run.ts'
 import { Rejected, unlessNotFound } from '../client/errors.ts'
 import { describeRun, listRuns } from '../client/run.ts'
 import { inspection, type RuledInventory, targetOf, targetOfRun } from '../dsl/policy/permit.ts'
@@ -55,7 +55,7 @@ export async function restoreStart(
   const loaded = loadedIn(executions.flatMap(({ events }) => events))
   if (loaded === undefined || (await store.eventsNamed(key, ['run.began'])).length > 0) return
   const { signer: _signer, ...run } = loaded.run
-  const [program, at] = [await store.putBlob(programText(run)), new Date(loaded.atMs).toISOString()]
+  const [program, at] = [await store.putBlob(programBlob(run)), new Date(loaded.atMs).toISOString()]
   await store.append([runBegan({ whose: { id, key }, loaded: run, program, at })])
 }
 

@@ -2,7 +2,7 @@ import type { RunSnapshot } from '../client/run.ts'
 import { type ExitCode, exitCodes } from './command.ts'
 
 /** Returns the exit code for the state of a run. */
-export function codeOf({ open, ending }: RunSnapshot): ExitCode {
+export function exitCodeOf({ open, ending }: RunSnapshot): ExitCode {
   if (open) return exitCodes.waiting
   if (ending === undefined) return exitCodes.failed
   if (ending.phase === 'done') return exitCodes.done

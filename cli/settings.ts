@@ -12,7 +12,7 @@ export const settingsFileOf = (service: string, root = installRoot): string =>
   `${root}/${service}/settings.env`
 
 /** Reads NAME=VALUE lines. A value that starts with `./` is a path next to the file. Throws `UsageError`. */
-export function readSettings(file: string): Readonly<Record<string, string>> {
+export function readVariablesFile(file: string): Readonly<Record<string, string>> {
   try {
     const entries = Object.entries(parseEnv(readTextSync(file))).map(
       ([name, value]) => [name, String(value)] as const,
@@ -37,7 +37,7 @@ export function applySettings(environment: NodeJS.ProcessEnv, command: string, f
     service && !isConfigured && existsSync(settingsFileOf(service)) ? settingsFileOf(service) : undefined
   const file = setting(environment, 'QUORATE_SETTINGS') ?? installed
   if (file === undefined) return
-  for (const [name, value] of Object.entries(readSettings(file))) environment[name] ||= value
+  for (const [name, value] of Object.entries(readVariablesFile(file))) environment[name] ||= value
 }
 
 /** By service: the commands that use its settings. */

@@ -60,7 +60,11 @@ export const checkedOf = (verification: Verification): CheckedRuns => ({
   hasUnknownKey: hasUnknownKey(verification),
 })
 
-export async function checkRun(store: Archive, run: string, trust: AuditTrust): Promise<CheckedRuns> {
+export async function checkRunWithTrust(
+  store: Archive,
+  run: string,
+  trust: AuditTrust,
+): Promise<CheckedRuns> {
   const { verifyRun } = await import('../audit/verify/verify-one.ts')
   return checkedOf(await verifyRun(store, run, trust))
 }

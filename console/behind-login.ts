@@ -2,9 +2,9 @@ import type { IncomingMessage, RequestListener } from 'node:http'
 import { framed } from '../audit/site/frame.ts'
 import { parseRequest } from '../audit/site/request.ts'
 import { send, type SiteResponse } from '../audit/site/response.ts'
-import { notFound, refused } from '../audit/site/site.ts'
+import { notFound, errorResponse } from '../audit/site/site.ts'
 import { messageOf } from '../dsl/util/text.ts'
-import { type Entrance, personOf } from './login.ts'
+import { type Entrance, loggedInUser } from './login.ts'
 
 /**
  * Puts another site of this machine behind the console's token. Browsers send a cookie to every port of a host
@@ -14,7 +14,7 @@ export const behindLogin =
   (entrance: Entrance, listener: RequestListener): RequestListener =>
   (request, response) =>
     void answerInstead(entrance, request)
-      .catch((error: unknown) => refused(500, messageOf(error)))
+      .catch((error: unknown) => errorResponse(500, messageOf(error)))
       .then((answer) =>
         answer === undefined
           ? listener(request, response)
@@ -28,11 +28,11 @@ async function answerInstead(
   const { login } = entrance
   const { method, headers } = request
   const origin = login.originOf(headers.host ?? '')
-  if (origin === undefined) return refused(421, 'This site is not served at this hostname.')
+  if (origin === undefined) return errorResponse(421, 'This site is not served at this hostname.')
   if (method !== 'GET' && method !== 'HEAD' && headers.origin !== origin)
-    return refused(403, 'This request did not come from a page of this site. Nothing was changed.')
+    return errorResponse(403, 'This request did not come from a page of this site. Nothing was changed.')
   const parsed = parseRequest(request)
   if (parsed === undefined) return notFound
-  const person = await personOf(entrance, request)
+  const person = await loggedInUser(entrance, request)
   return (await login.answer(request, parsed, person)) ?? (person ? undefined : login.challenge(request))
 }

@@ -4,13 +4,13 @@ import { html, type Content } from '../audit/report/markup.ts'
 import { errorPage, type Frame, framed, page, recordLinks } from '../audit/site/frame.ts'
 import { parseRequest, type Query, queryOf, type SiteRequest } from '../audit/site/request.ts'
 import type { SiteFile, SiteResponse } from '../audit/site/response.ts'
-import { listenerOf, notFound, readRecordPage, refused } from '../audit/site/site.ts'
+import { listenerOf, notFound, readRecordPage, errorResponse } from '../audit/site/site.ts'
 import { NoSuchRun, Rejected, Unreachable } from '../client/errors.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { catalogueId, runPage } from '../views/pages/run-page.ts'
 import { clustersPage } from './clusters-page.ts'
 import { formPage, runbooksPage } from './form-page.ts'
-import { redirect, type Session, logOut, personOf } from './login.ts'
+import { redirect, type Session, logOut, loggedInUser } from './login.ts'
 import { beginPlan, planPage, startPlanned } from './plan-page.ts'
 import { decideOnRun, livePage } from './run-page.ts'
 import { script } from './script.ts'
@@ -58,14 +58,14 @@ export const createConsole = (parts: ConsoleParts): RequestListener =>
     const { method = '', url, headers } = request
     if (url === '/healthz') return { type: 'text/plain', body: 'ok\n' }
     const origin = parts.login.originOf(headers.host ?? '')
-    if (origin === undefined) return refused(421, 'The console is not served at this hostname.')
+    if (origin === undefined) return errorResponse(421, 'The console is not served at this hostname.')
     if (!['GET', 'HEAD', 'POST'].includes(method))
-      return refused(405, 'The console only accepts GET and POST requests.')
+      return errorResponse(405, 'The console only accepts GET and POST requests.')
     if (method === 'POST' && headers.origin !== origin)
-      return refused(403, 'This request did not come from a console page. Nothing was changed.')
+      return errorResponse(403, 'This request did not come from a console page. Nothing was changed.')
     if (method === 'POST' && url === '/logout') return logOut(parts, request)
     let person: Session | undefined
-    const answer: ConsoleResponse = await personOf(parts, request)
+    const answer: ConsoleResponse = await loggedInUser(parts, request)
       .then((found) => answerTo(parts, request, (person = found)))
       .catch(refusalPage)
     return 'title' in answer ? framed(answer, { ...frameOf(parts, person, answer.waiting), url }) : answer

@@ -9,13 +9,11 @@ import { labelOf } from '../views/run/outputs.ts'
 import { flag } from './markup.ts'
 import { inlineHtml } from '../audit/report/prose.ts'
 import { accessOf } from '../dsl/inventory/sections.ts'
+import { isRequired } from '../dsl/program/input-spec.ts'
 
 /** Renders form fields for runbook inputs, and reads the inputs from a submitted form. */
 
 export const fieldName = (input: string): string => `input.${input}`
-
-export const isRequired = ({ required, default: preset }: InputSpec): boolean =>
-  required && preset === undefined
 
 const presetOf = ({ default: preset, type }: InputSpec): string =>
   preset === undefined || preset === null

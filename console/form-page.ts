@@ -6,10 +6,11 @@ import type { Program } from '../dsl/program/program.ts'
 import { bySituation } from '../dsl/program/situations.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { withCluster } from '../views/run/run.ts'
-import { fieldName, fieldOf, isRequired, valueIn } from './fields.ts'
+import { fieldName, fieldOf, valueIn } from './fields.ts'
 import { hidden } from './markup.ts'
 import type { Visit } from './visit.ts'
 import { proseHtml } from '../audit/report/prose.ts'
+import { isRequired } from '../dsl/program/input-spec.ts'
 
 const clusterField = fieldName('cluster')
 

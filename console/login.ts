@@ -33,7 +33,7 @@ export interface Entrance {
 }
 
 /** Returns the user who is logged in. */
-export async function personOf({ login, logouts }: Entrance, request: IncomingMessage) {
+export async function loggedInUser({ login, logouts }: Entrance, request: IncomingMessage) {
   const cookie = login.cookies.open(request, 'session', session)
   return cookie && !(await logouts.has(cookie)) ? cookie.content : undefined
 }

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { SiteRequest } from '../audit/site/request.ts'
 import type { SiteResponse } from '../audit/site/response.ts'
-import { notFound, refused } from '../audit/site/site.ts'
+import { notFound, errorResponse } from '../audit/site/site.ts'
 import { redirect, sameSitePath, type Session } from './login.ts'
 import { beginVisit, type ConsoleParts } from './visit.ts'
 
@@ -24,10 +24,10 @@ export async function temporalGate(
   if (person === undefined)
     return redirect(`${login.originOf(host)}/temporal?to=${encodeURIComponent(String(uri))}`)
   const isRead = method === 'GET' || method === 'HEAD'
-  if (!isRead && origin !== site) return refused(403, 'This request did not come from the Temporal UI.')
+  if (!isRead && origin !== site) return errorResponse(403, 'This request did not come from the Temporal UI.')
   // The UI shows every run and can terminate any, so only a rule without restrictions is enough.
   const { may } = await beginVisit(parts, person, query)
   const ability = isRead ? 'look' : 'decide'
   if (may(ability, { runbook: '*', clusters: [] })) return { status: 204, type: 'text/plain', body: '' }
-  return refused(403, `This requires the permission "${ability}" for all runbooks and clusters.`)
+  return errorResponse(403, `This requires the permission "${ability}" for all runbooks and clusters.`)
 }

@@ -12,7 +12,7 @@ await makeReady(dirname(here))
 const { catalogue } = await import('../dist/activities/catalogue.js')
 const { commands } = await import('../dist/cli/commands/all.js')
 const { commandHelp } = await import('../dist/cli/commands/help.js')
-const { eventsPage } = await import('../dist/audit/record/events-page.js')
+const { eventsReference } = await import('../dist/audit/record/events-page.js')
 const { codesMarkdown } = await import('../dist/dsl/yaml/codes.js')
 const { printProblems } = await import('../dist/dsl/yaml/print.js')
 const { functionsPage } = await import('../dist/views/pages/functions-page.js')
@@ -49,7 +49,7 @@ const reference = {
   'errors.md': codesMarkdown(),
   'findings.md': findingsPage(),
   'functions.md': functionsPage(),
-  'audit-events.md': eventsPage(),
+  'audit-events.md': eventsReference(),
   'commands.md': commandsPage(commands, commandHelp),
   'inventory.md': schemaPage(
     'Inventory',

@@ -13,7 +13,7 @@ import { childOf, entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } fr
 import { failureWord } from './answers.ts'
 import { currentName } from './former-steps.ts'
 import { partial } from './partial-schema.ts'
-import { patternProblem } from './text-pattern.ts'
+import { textPatternProblem } from './text-pattern.ts'
 import type { TestFile } from './read-tests.ts'
 import { matchesStep, withoutIterations } from './step-names.ts'
 import { decisionDetails, decisionKinds, failureWords, isDetail, waitSchema } from './test-schema.ts'
@@ -208,6 +208,6 @@ function checkWait(check: Check, node: YamlNode): void {
 }
 
 function checkPattern(check: Check, node: YamlNode | undefined): void {
-  const problem = patternProblem(textOf(node) ?? '')
+  const problem = textPatternProblem(textOf(node) ?? '')
   if (node !== undefined && problem !== undefined) report(check, node.range, 'WRONG_VALUE', problem)
 }

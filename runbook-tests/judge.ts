@@ -7,7 +7,7 @@ import { childOf } from '../dsl/yaml/yaml-node.ts'
 import type { Waiting } from '../workflows/contract/ports.ts'
 import { callText, contains, expectedCall, expectedText, flow, isCall } from './calls.ts'
 import { diff } from './diff.ts'
-import { messageOf, type PlayedRun } from './play.ts'
+import { waitingMessage, type PlayedRun } from './play.ts'
 import type { Test, TestFile } from './read-tests.ts'
 import { matchesText } from './text-pattern.ts'
 import { matchesStep } from './step-names.ts'
@@ -49,12 +49,12 @@ export function judge(
     outputs: outputsDiff(expected.outputs ?? {}, run),
   }
   return Object.entries(differences).flatMap(([what, lines = []]) =>
-    lines.length === 0 ? [] : [{ at: placeOf(file, test, what), what, lines }],
+    lines.length === 0 ? [] : [{ at: expectationPosition(file, test, what), what, lines }],
   )
 }
 
 /** Returns the position of an expectation, or of `expect` if the test omits it. */
-function placeOf({ source }: TestFile, { node }: Test, what: string): Place {
+function expectationPosition({ source }: TestFile, { node }: Test, what: string): Place {
   const expected = childOf(node, 'expect')
   const found =
     (what === 'decide' ? childOf(node, what) : expected && childOf(expected, what)) ?? expected ?? node
@@ -129,7 +129,7 @@ function waitsDiff(items: readonly unknown[], waits: readonly Waiting[]): readon
   return Array.from({ length: longest }).flatMap((_, index) => {
     const [item, waiting] = [items[index], waits[index]]
     if (waiting === undefined) return [`- ${waitOf(item).at}: the run did not wait there`]
-    if (item === undefined) return [`+ ${waiting.failure.step}: ${messageOf(waiting)}`]
+    if (item === undefined) return [`+ ${waiting.failure.step}: ${waitingMessage(waiting)}`]
     return waitDiff(waitOf(item), waiting)
   })
 }
@@ -141,7 +141,7 @@ function waitDiff(expected: ExpectedWait, waiting: Waiting): readonly string[] {
   const { at, code, failure, message, offers, withheld = {} } = expected
   const asked = waiting.approval?.message ?? ''
   if (!matchesStep(at, waiting.failure.step))
-    return [`- ${at}`, `+ ${waiting.failure.step}: ${messageOf(waiting)}`]
+    return [`- ${at}`, `+ ${waiting.failure.step}: ${waitingMessage(waiting)}`]
   const wrongOffers = offers !== undefined && !sameWords(offers, waiting.offers)
   return present([
     ...codeDiff(code, waiting.failure.code).map((line) => `${at}: ${line}`),

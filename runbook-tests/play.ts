@@ -73,12 +73,12 @@ async function endOf(run: Promise<RunEnd>): Promise<End> {
     if (!(error instanceof LeftWaiting)) throw error
     const { waiting, decisionError } = error
     const { code } = waiting.failure
-    return { end: 'waiting', message: messageOf(waiting), code, ...defined({ decisionError }) }
+    return { end: 'waiting', message: waitingMessage(waiting), code, ...defined({ decisionError }) }
   }
 }
 
 /** Returns the message of the approval, or of the failure that needs a decision. */
-export const messageOf = ({ approval, failure }: Waiting): string => approval?.message ?? failure.message
+export const waitingMessage = ({ approval, failure }: Waiting): string => approval?.message ?? failure.message
 
 function unusedDecision([next]: readonly ScriptedDecision[]): Pick<PlayedRun, 'decisionError'> {
   if (next === undefined) return {}

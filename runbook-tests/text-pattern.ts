@@ -6,7 +6,7 @@ export function matchesText(expected: string, text: string): boolean {
 }
 
 /** Returns the error in a pattern, or undefined if it is valid. */
-export function patternProblem(expected: string): string | undefined {
+export function textPatternProblem(expected: string): string | undefined {
   const pattern = patternOf(expected)
   const error = pattern && errorOf(() => compiled(pattern))
   return error && `Invalid pattern: ${error}.`

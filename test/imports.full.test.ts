@@ -28,6 +28,24 @@ test('every exported type has a name of its own', () => {
   expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
 })
 
+test('every exported function has a name of its own', () => {
+  const declaration =
+    /(?<=^export (?:async )?(?:function\*? |const (?=\w+ =\s*(?:async )?(?:<[^>]*>)?\()))\w+/gm
+  const names = Object.keys(rules)
+    .filter((directory) => directory !== 'lab')
+    .flatMap((directory) => sourceFiles(join(root, directory)))
+    .flatMap((file) => [...new Set(readFileSync(file, 'utf8').match(declaration))])
+  expect(names.filter((name, at) => names.indexOf(name) !== at)).toEqual([])
+})
+
+test("each of etcd's concerns imports only from those before it", () => {
+  const { activities = [] } = layers
+  const concerns = activities.flatMap((directory) => /^etcd\/(\w+)/.exec(directory)?.[1] ?? [])
+  expect(concerns.filter((name, at) => name !== concerns[at - 1]).join(' ')).toBe(
+    'access config findings quorum applications backup diagnosis operations recovery',
+  )
+})
+
 test('there are no import cycles', () => {
   expect(circles(root)).toEqual([])
 })

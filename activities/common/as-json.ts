@@ -10,7 +10,7 @@ export function asJson(value: unknown): Json {
 const withoutPrototypes = (key: string, value: unknown): unknown => (key === '__proto__' ? undefined : value)
 
 /** Parses a string as JSON. Returns undefined if it is not valid JSON. */
-export function jsonIn(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {

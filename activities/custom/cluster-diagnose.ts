@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { defineAction } from '../engine/action/action.ts'
 import { adviceFields, adviceOf } from '../engine/action/advice.ts'
 import { planRemedies } from '../engine/action/check-remedies.ts'
-import { clusterStanding, standingOf } from './cluster-inspect.ts'
+import { clusterStanding, clusterStandingOf } from './cluster-inspect.ts'
 
 export const clusterDiagnose = defineAction({
   name: 'cluster.diagnose',
@@ -26,7 +26,7 @@ export const clusterDiagnose = defineAction({
   run: async ({ cluster, hash, plan }, context) => {
     const seen = await context.diagnose(cluster, hash)
     const findings = plan ? await planRemedies(seen.findings, cluster, context) : seen.findings
-    const { healthy, margin, leader, members } = standingOf(seen.members, context.rule(cluster))
+    const { healthy, margin, leader, members } = clusterStandingOf(seen.members, context.rule(cluster))
     const count = members.filter((member) => member.healthy).length
     return {
       healthy: healthy && findings.every(({ severity }) => severity === 'upkeep'),

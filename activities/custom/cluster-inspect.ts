@@ -52,10 +52,11 @@ export const clusterInspect = defineAction({
     const named = members.map((one: Json) => [String(recordOf(one)['name']), one] as const)
     return { byName: Object.fromEntries(named), ...given }
   },
-  run: async ({ cluster }, context) => standingOf(await context.members(cluster), context.rule(cluster)),
+  run: async ({ cluster }, context) =>
+    clusterStandingOf(await context.members(cluster), context.rule(cluster)),
 })
 
-export function standingOf(
+export function clusterStandingOf(
   seen: readonly MemberStatus[],
   rule: SafetyRule,
 ): z.output<typeof clusterStanding> {

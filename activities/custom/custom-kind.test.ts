@@ -2,9 +2,9 @@ import { expect, test } from '@jest/globals'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../dsl/inventory/safety-rule.ts'
-import { standingOf } from './cluster-inspect.ts'
+import { clusterStandingOf } from './cluster-inspect.ts'
 import { kindFrom, whyUsedByOtherCluster } from './custom-kind.ts'
-import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
+import { refusalsOfRecovery, refusalsByRule } from './kind-rules.ts'
 import { noAfterSteps } from '../../dsl/etcd/layout.ts'
 
 /** Builds members m1, m2, … on hosts h1, h2, … with the given serving states. */
@@ -33,7 +33,7 @@ test.each<[readonly MemberStatus['serves'][], readonly string[]]>([
   [['no', 'no', 'yes', 'yes', 'yes'], []],
   [['unknown', 'no', 'yes', 'yes', 'yes'], ['health']],
 ])('a stop of the first of %j is refused by %j', (states, guards) => {
-  expect(refusalsOfStop('majority', members(states), 'h1').map(({ guard }) => guard)).toEqual(guards)
+  expect(refusalsByRule('majority', members(states), 'h1').map(({ guard }) => guard)).toEqual(guards)
 })
 
 test.each<[readonly MemberStatus['serves'][], boolean]>([
@@ -66,7 +66,7 @@ test.each<[SafetyRule, string, readonly string[]]>([
   [{ atLeast: 3 }, 'yyy', ['quorum']],
   [{ atLeast: 2 }, 'nyu', ['quorum']],
 ])('under %j, a stop of the first of %s is refused by %j', (rule, letters, guards) => {
-  expect(refusalsOfStop(rule, written(letters), 'h1').map(({ guard }) => guard)).toEqual(guards)
+  expect(refusalsByRule(rule, written(letters), 'h1').map(({ guard }) => guard)).toEqual(guards)
 })
 
 test.each<[SafetyRule, string, boolean]>([
@@ -85,7 +85,7 @@ test.each<[SafetyRule, string, object]>([
   ['primary', 'yyy', { healthy: false, margin: -1 }],
   [{ atLeast: 2 }, 'yyyyn', { healthy: false, margin: 2 }],
 ])('cluster.inspect under %j of %s', (rule, letters, expected) => {
-  expect(standingOf(written(letters), rule)).toMatchObject(expected)
+  expect(clusterStandingOf(written(letters), rule)).toMatchObject(expected)
 })
 
 test('a spare of one cluster is left alone if it is a member of another of that kind', () => {

@@ -12,7 +12,7 @@ import { checkHost, clusterNamed, memberOn } from '../common/look-up.ts'
 import { withinTime } from '../common/within-time.ts'
 import { checkTwice } from './check-twice.ts'
 import { inventoryHash } from './inventory-hash.ts'
-import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
+import { refusalsOfRecovery, refusalsByRule } from './kind-rules.ts'
 import type { ClusterKind, Refusal } from '../engine/action/kind.ts'
 import { diagnoseKind, type MemberReport } from './kind-findings.ts'
 
@@ -54,7 +54,7 @@ export function kindFrom(kind: CustomKind, actions: ReadonlyMap<string, Action>)
         return {
           what: `${listed?.name ?? title} on ${host} was not taken out of service`,
           refusals: [
-            ...refusalsOfStop(rule, seen, host),
+            ...refusalsByRule(rule, seen, host),
             ...(matters ? await ownWord(context, spare, place, serves) : []),
           ],
         }

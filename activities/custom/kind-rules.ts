@@ -3,7 +3,7 @@ import { leaderProblem, leadersIn, type SafetyRule, standingUnder } from '../../
 import type { Refusal } from '../engine/action/kind.ts'
 
 /** Returns the reasons why the cluster cannot tolerate losing the member on a host. */
-export function refusalsOfStop(
+export function refusalsByRule(
   rule: SafetyRule,
   seen: readonly MemberStatus[],
   host: string,

@@ -10,7 +10,7 @@ import { withEtcdBinaries } from './config/binaries/pod-programs.ts'
 import type { Plugin } from '../engine/action/plugin.ts'
 import { etcdActions } from './actions.ts'
 import { ownHostsOf } from './access/client/environment.ts'
-import { checkInventory } from './diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from './diagnosis/report/check-inventory.ts'
 import { describeRoutes, findRoutes } from './diagnosis/inventory/routes.ts'
 import { tlsSource } from './access/client/tls-files.ts'
 import { memberPlaces } from './diagnosis/inventory/member-places.ts'
@@ -22,7 +22,7 @@ export const etcdPlugin: Plugin = {
   kind: etcdKind,
   connect: (environment) => etcdConnections(createEtcdPool(ownHostsOf(environment))),
   async checkInventory(environment, cluster) {
-    const checked = await checkInventory(environment, cluster)
+    const checked = await compareWithInventory(environment, cluster)
     const routes = await findRoutes(environment, cluster)
     return { ...checked, routes, notes: describeRoutes(routes) }
   },

@@ -9,7 +9,7 @@ import { RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { readText } from '../common/text-file.ts'
 import { turns } from '../common/turns.ts'
-import { canChange, copyOf, shouldWriteFile } from './writable.ts'
+import { canChange, savedCopyPath, shouldWriteFile } from './writable.ts'
 import { despiteAliases } from '../../dsl/inventory/aliases.ts'
 
 export const editedInventory = z.strictObject({
@@ -69,12 +69,12 @@ export function editInventory<Input extends OfCluster>(
       const about = { cluster: input.cluster, run: run.id, says: edit.fact(input) }
       await files.shared?.keep({ ...about, before, after, isWritten })
     }
-    for (const { file, text } of writes) await files.replace(file, text, await copyOf(file, context))
+    for (const { file, text } of writes) await files.replace(file, text, await savedCopyPath(file, context))
     // A worker may have died between writing the file and recording that.
     if (writes.length > 0 || context.isRepeated) await files.shared?.noteWritten(run.id)
     const [first] = writes
     if (first !== undefined)
-      return { file: first.file, changed: true, before: await copyOf(first.file, context) }
+      return { file: first.file, changed: true, before: await savedCopyPath(first.file, context) }
     return { file: changes[0]?.file ?? planned.file, changed: changes.length > 0, before: '' }
   })
 }

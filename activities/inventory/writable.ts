@@ -9,7 +9,7 @@ import type { ActionContext } from '../engine/action/action.ts'
  * Returns the path where a run saves the original version of a file. The copy is stored next to the file. For a
  * symlink, it is stored next to the link's target.
  */
-export async function copyOf(file: string, { run }: ActionContext): Promise<string> {
+export async function savedCopyPath(file: string, { run }: ActionContext): Promise<string> {
   return `${(await lstat(file)).isSymbolicLink() ? await realpath(file) : file}.quorate-${run.key}`
 }
 

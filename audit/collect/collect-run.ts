@@ -3,7 +3,7 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { Client } from '@temporalio/client'
 import type { NewEvent } from '../record/event.ts'
-import { programText, runBegan, evidenceEvent, eventHeader } from '../record/from-run.ts'
+import { programBlob, runBegan, evidenceEvent, eventHeader } from '../record/from-run.ts'
 import type { Store } from '../record/store.ts'
 import { missingStepFinder } from '../verify/missing-steps.ts'
 import { type FetchedRun, fetchRun, timeOf } from './fetch-run.ts'
@@ -93,7 +93,7 @@ async function beginning(
   return runBegan({
     whose: { id: workflow, key },
     loaded: run,
-    program: await store.putBlob(programText(loaded.run)),
+    program: await store.putBlob(programBlob(loaded.run)),
     at: iso(loaded.atMs),
     reason: request.reason,
   })

@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client'
 import { withoutHelpers } from '../../views/pages/run-page.ts'
-import { messageOf } from '../record/failure.ts'
+import { thrownMessage } from '../record/failure.ts'
 import type { Store } from '../record/store.ts'
 import { collectRun, markIfIncomplete, type Redactor } from './collect-run.ts'
 import { fetchRunKey } from './fetch-run.ts'
@@ -45,7 +45,7 @@ export function createCollector(options: CollectorOptions) {
     for await (const { workflowId, runId } of client.workflow.list({ query })) {
       signal?.throwIfAborted()
       await markIfIncomplete(client, store, workflowId, runId).catch((error: unknown) =>
-        failed.push({ workflow: workflowId, why: messageOf(error) }),
+        failed.push({ workflow: workflowId, why: thrownMessage(error) }),
       )
     }
     hasCheckedActiveRuns = failed.length === 0
@@ -86,7 +86,7 @@ export function createCollector(options: CollectorOptions) {
             if (isNew) runs.push(workflowId)
           }
         } catch (error) {
-          failed.push({ workflow: workflowId, why: messageOf(error) })
+          failed.push({ workflow: workflowId, why: thrownMessage(error) })
           oldestFailedMs = Math.min(oldestFailedMs, closedMs)
         }
       }

@@ -12,7 +12,7 @@ import type {
 import type { EvidenceEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import type { RunEnded, RunOutcome } from '../record/event.ts'
-import { asJson } from '../record/from-run.ts'
+import { toStoredJson } from '../record/from-run.ts'
 import { type Execution, type HistoryEvent, timeOf } from './fetch-run.ts'
 
 /** The information extracted from a run's histories. */
@@ -69,7 +69,7 @@ function requestIn({ workflowExecutionStartedEventAttributes: started }: History
   }
   const [by, reason] = [given('by'), given('reason')]
   return {
-    inputs: asJson(firstOf(started?.input) ?? {}),
+    inputs: toStoredJson(firstOf(started?.input) ?? {}),
     by: typeof by === 'string' && by !== '' ? by : started?.identity || 'someone',
     ...(typeof reason === 'string' && reason !== '' ? { reason } : {}),
   }
@@ -127,7 +127,7 @@ function ending(
   message: string,
   { outputs = {}, availability, code }: Partial<RunResult> & Pick<FailureDetails, 'code'> = {},
 ): Closing['ended'] {
-  const measured = availability === undefined ? {} : { availability: asJson(availability) }
+  const measured = availability === undefined ? {} : { availability: toStoredJson(availability) }
   return { outcome, message, outputs, ...measured, ...(code && { code }) }
 }
 

@@ -1,9 +1,12 @@
 import { statusIn } from '../../views/diagnosis.ts'
 import type { Recovery } from '../../views/recovery.ts'
 import type { QuorumEvidence } from '../record/reader.ts'
-import { type LostSurvey, memberHosts } from './survey.ts'
+import { type LostSurvey, hostsWithMembers } from './survey.ts'
 
-export function quorumIn(action: string | undefined, output: unknown): QuorumEvidence['state'] | undefined {
+export function quorumStateIn(
+  action: string | undefined,
+  output: unknown,
+): QuorumEvidence['state'] | undefined {
   if (action === 'service.stopTogether') return 'stopped'
   if (action === 'service.stopServing') return 'forced'
   const { quorumLives, verdict } = statusIn(output)
@@ -27,7 +30,7 @@ export function withEarlierEvidence(
   const { earliestMs = 0, latestMs } = own.stopped
   const stopped: Recovery['stopped'] =
     held && held.fromMs > earliestMs ? { earliestMs: held.fromMs, latestMs, by: 'run' } : own.stopped
-  const isAsStopped = memberHosts(survey).every(
+  const isAsStopped = hostsWithMembers(survey).every(
     ({ data, service }) => data === 'there' && service === 'stopped',
   )
   const isStop = ({ state }: QuorumEvidence) => isAsStopped && (state === 'stopped' || state === 'forced')

@@ -2,14 +2,14 @@ import { recordsIn } from '../../dsl/util/json.ts'
 import type { RunReader } from '../record/reader.ts'
 import { RecoveryCollector } from './recovery.ts'
 import { lostSurveyIn, surveyedMembers } from './survey.ts'
-import { quorumIn } from './outage-start.ts'
+import { quorumStateIn } from './outage-start.ts'
 import { restoredDataCollector } from './restored-data.ts'
 
 export const etcdReader: RunReader = {
   collectRecovery: () => new RecoveryCollector(),
   collectRestored: restoredDataCollector,
   restoringActions: ['keys.put', 'keys.undo'],
-  quorumIn,
+  quorumIn: quorumStateIn,
   releasedRecoveries: /^(etcd-recover|etcd-restore-|kubernetes-restore)/,
   changesMembers: /^(service\.start|etcd\.member\.)/,
   showsChange: (action, { problems }) => action === 'recover.recheck' && recordsIn(problems).length > 0,

@@ -6,10 +6,10 @@ import {
   backupsShape,
   type LostSurvey,
   lostSurveyIn,
-  memberHosts,
+  hostsWithMembers,
   snapshotLoss,
   surveyedMembers,
-  survivorLoss,
+  missingEntries,
 } from './survey.ts'
 import { withEarlierEvidence } from './outage-start.ts'
 import type { QuorumEvidence } from '../record/reader.ts'
@@ -189,7 +189,7 @@ export class RecoveryCollector {
     const { member, leaderLostAt = '' } = this.#first.survey.hosts.find((one) => one.host === host) ?? {}
     const ledUntilMs = numberIn(ledUntil(Date.parse(leaderLostAt)))
     const place = `${member ?? 'a member'} on ${host}`
-    const loss = survivorLoss(this.#latest, host, numberIn(revision))
+    const loss = missingEntries(this.#latest, host, numberIn(revision))
     const source = {
       kind: 'survivor',
       place,
@@ -273,7 +273,7 @@ function lastBackupMs(
 }
 
 function leaderLostIn(survey: LostSurvey): Recovery['leaderLost'] {
-  return memberHosts(survey)
+  return hostsWithMembers(survey)
     .map(({ member, leaderLostAt }) => ({ member, atMs: Date.parse(leaderLostAt) }))
     .filter(({ atMs }) => !Number.isNaN(atMs))
     .toSorted((a, b) => b.atMs - a.atMs)[0]

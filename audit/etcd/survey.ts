@@ -44,11 +44,11 @@ type SurveyedHost = z.output<typeof hostShape>
 export const lostSurveyIn = (action: string | undefined, output: unknown): LostSurvey | undefined =>
   action === 'recover.survey' ? surveyShape.safeParse(output).data : undefined
 
-export const memberHosts = ({ hosts }: LostSurvey): readonly SurveyedHost[] =>
+export const hostsWithMembers = ({ hosts }: LostSurvey): readonly SurveyedHost[] =>
   hosts.filter(({ member }) => member !== '')
 
 export const surveyedMembers = (survey: LostSurvey): readonly MemberState[] =>
-  memberHosts(survey).map((host) => ({
+  hostsWithMembers(survey).map((host) => ({
     name: host.member,
     host: host.host,
     version: host.etcdVersion,
@@ -91,7 +91,7 @@ export function snapshotLoss(
  * Counts the Raft entries missing from a host's data: entries that only other members have. Also notes whether etcd
  * dropped uncommitted entries from the end of the host's own log.
  */
-export function survivorLoss(survey: LostSurvey, host: string, revision = Infinity): Loss {
+export function missingEntries(survey: LostSurvey, host: string, revision = Infinity): Loss {
   const { index = 0, commit = 0 } = survey.hosts.find((one) => one.host === host) ?? {}
   if (index === 0) return { lost: 0, whyMore: 'The last index of its Raft log was not recorded.' }
   const dropped = commit > 0 && commit < index ? droppedText(index - commit) : ''
@@ -109,7 +109,7 @@ const droppedText = (entries: number): string =>
 
 /** Explains why the last write is unknown. Used for surveys from earlier releases, which did not record the reason. */
 function whyUnproven(survey: LostSurvey): string {
-  const unread = memberHosts(survey).filter(({ index }) => index === 0)
+  const unread = hostsWithMembers(survey).filter(({ index }) => index === 0)
   if (unread.length === 0) return 'The audit log does not show whether later writes were made.'
   return `The data on ${unread.map(({ host }) => host).join(', ')} was missing or was not read, so the last write is unknown.`
 }

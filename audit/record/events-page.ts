@@ -254,7 +254,7 @@ const fields: Readonly<Record<KeysOf<AuditEvent>, string>> = {
   data: 'depends on the event (see below)',
 }
 
-export function eventsPage(): string {
+export function eventsReference(): string {
   return [
     '# Audit log events',
     'Generated from `audit/record/events-page.ts` by `npm run docs`. `quorate audit show RUN --json` prints the events of a run exactly as they were hashed, one JSON object per line. New names and fields may be added; existing ones never change.',

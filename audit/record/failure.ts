@@ -6,13 +6,13 @@ import { StoreError, StoreOutage } from './store.ts'
  * Returns the message of a thrown value. Avoids `instanceof Error`, because in tests Node's errors come from another
  * realm.
  */
-export function messageOf(error: unknown): string {
+export function thrownMessage(error: unknown): string {
   const { message } = recordOf(error)
   return typeof message === 'string' ? message : String(error)
 }
 
 /** Returns the error's code, such as `ENOENT` or `SQLITE_BUSY` (https://sqlite.org/rescode.html), or "". */
-export function codeOf(error: unknown): string {
+export function storeErrorCode(error: unknown): string {
   const { sqliteCodeName: code } = recordOf(error)
   return typeof code === 'string' ? code : errorCodeOf(error)
 }
@@ -23,9 +23,9 @@ export type AdviceByCode = Readonly<Record<string, string>>
 /** Converts a database error to a `StoreError` with a hint. `name` is the name of the audit log in messages. */
 export function storeError(name: string, error: unknown, advice: AdviceByCode): StoreError {
   if (error instanceof StoreError) return error
-  const code = codeOf(error)
+  const code = storeErrorCode(error)
   const [, more = ''] = Object.entries(advice).find(([start]) => code.startsWith(start)) ?? []
-  const message = `${capitalized(name)} cannot be read or written: ${messageOf(error) || code}. ${more}`
+  const message = `${capitalized(name)} cannot be read or written: ${thrownMessage(error) || code}. ${more}`
   return new (lasting.test(code) ? StoreError : StoreOutage)(message.trim(), { cause: error })
 }
 

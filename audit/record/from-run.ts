@@ -26,7 +26,7 @@ export interface RunStart {
     LoadedRun,
     'program' | 'inputs' | 'inventory' | 'hash' | 'by' | 'signer' | 'policy' | 'recovers' | 'lock' | 'alerts'
   >
-  /** Digest of the blob with `programText`. */
+  /** Digest of the blob with `programBlob`. */
   readonly program: string
   readonly at: string
   readonly reason?: string | undefined
@@ -34,7 +34,7 @@ export interface RunStart {
 }
 
 /** Returns the content of the blob that `run.began` references. */
-export function programText({ program }: Pick<LoadedRun, 'program'>): Uint8Array {
+export function programBlob({ program }: Pick<LoadedRun, 'program'>): Uint8Array {
   return Buffer.from(canonicalText(program), 'utf8')
 }
 
@@ -55,7 +55,7 @@ export function runBegan({ whose, loaded, program, at, reason, via }: RunStart):
       by,
       ...defined({ inventory, signer, reason: reason || undefined, via, cluster, alerts }),
       ...(loaded.lock && { lock }),
-      ...(policy !== undefined && { policy: asJson(policy) }),
+      ...(policy !== undefined && { policy: toStoredJson(policy) }),
       ...(loaded.recovers && { recovers: true }),
     },
   }
@@ -67,7 +67,7 @@ export function evidenceEvent(run: RunRef, entry: EvidenceEntry): NewEvent {
     ...eventHeader(run, `said/${entry.number}`, entry.at),
     name: nameOf(entry),
     ...('step' in entry && entry.step !== undefined ? { step: entry.step } : {}),
-    data: { entry: asJson(entry) },
+    data: { entry: toStoredJson(entry) },
   }
 }
 
@@ -93,4 +93,4 @@ export function clusterOf({ program, inputs }: Pick<LoadedRun, 'program' | 'inpu
 
 /** Drops undefined fields, which JSON cannot represent. */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the result of JSON.parse is JSON
-export const asJson = (value: unknown): Json => JSON.parse(JSON.stringify(value)) as Json
+export const toStoredJson = (value: unknown): Json => JSON.parse(JSON.stringify(value)) as Json

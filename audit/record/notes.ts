@@ -1,5 +1,5 @@
 import { capitalized } from '../../dsl/util/text.ts'
-import { type Database, number, statement, text } from './sql.ts'
+import { type Database, number, statement, textColumn } from './sql.ts'
 import { StoreError } from './store.ts'
 
 /** State that all workers must agree on. Notes are append-only, do not belong to a run, and are not sealed. */
@@ -27,7 +27,7 @@ export function createNotes(database: Database) {
       if (!(await isReady())) return []
       const sql = 'select n, text from notes where topic = ? and n >= ? order by n'
       const rows = await database.read(sql, [topic, from])
-      return rows.map((row) => ({ n: number(row, 'n'), text: text(row, 'text') }))
+      return rows.map((row) => ({ n: number(row, 'n'), text: textColumn(row, 'text') }))
     },
     /**
      * Resolves once the note is durable. Throws `StoreError`, in which case the note may or may not have been written.

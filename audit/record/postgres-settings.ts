@@ -1,5 +1,5 @@
 import type pg from 'pg'
-import { codeOf } from './failure.ts'
+import { storeErrorCode } from './failure.ts'
 import { schemaName } from './postgres-schema.ts'
 
 export const STATEMENT_MS = 60_000
@@ -41,7 +41,7 @@ export async function isPooled(connections: pg.Pool): Promise<boolean> {
     return rows[0]?.value !== 'on'
   } catch (error) {
     // `protocol_violation`, raised before any statement runs.
-    if (codeOf(error) === '08P01') return true
+    if (storeErrorCode(error) === '08P01') return true
     throw error
   }
 }

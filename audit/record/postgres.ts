@@ -2,7 +2,7 @@ import pg from 'pg'
 import { capitalized } from '../../dsl/util/text.ts'
 import type { Archive } from './archive.ts'
 import { sha256 } from './chain.ts'
-import { type AdviceByCode, messageOf, storeError } from './failure.ts'
+import { type AdviceByCode, thrownMessage, storeError } from './failure.ts'
 import { notesSchema, schema, schemaComment, schemaName } from './postgres-schema.ts'
 import { isPooled, settingsOfConnection, settingsOfTransaction, STATEMENT_MS } from './postgres-settings.ts'
 import type { Database, Row, Steps, Value } from './sql.ts'
@@ -74,7 +74,7 @@ export async function preparePostgres(adminUrl: string, role: string): Promise<v
     if (known.rowCount === 0)
       await client.query(`create role ${quoted} login`).catch((cause: unknown) => {
         throw new StoreError(
-          `The role ${role} does not exist and could not be created: ${messageOf(cause)}. Have an administrator run \`create role ${quoted} login\`, then try again.`,
+          `The role ${role} does not exist and could not be created: ${thrownMessage(cause)}. Have an administrator run \`create role ${quoted} login\`, then try again.`,
           { cause },
         )
       })

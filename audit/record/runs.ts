@@ -1,6 +1,6 @@
 import { orElse } from '../../dsl/util/attempt.ts'
 import type { AuditEvent } from './event.ts'
-import { type Database, number, parseStored, type Row, text, type Value } from './sql.ts'
+import { type Database, number, parseStored, type Row, textColumn, type Value } from './sql.ts'
 import {
   type Checkpoint,
   type RunKind,
@@ -12,7 +12,7 @@ import {
 } from './store.ts'
 
 /** Reads a page of runs, newest first. There is no table of runs: a run exists once it has a first event. */
-export async function runsPage(database: Database, query: RunQuery): Promise<RunPage> {
+export async function readRunsPage(database: Database, query: RunQuery): Promise<RunPage> {
   const limit = Math.max(1, Math.trunc(query.limit ?? 50))
   const { condition, values } = filters(query)
   const [counted] = await database.read(
@@ -42,7 +42,7 @@ export async function runKinds(database: Database): Promise<readonly RunKind[]> 
     `select distinct runbook, coalesce(cluster, '') as cluster from events where words is not null and runbook is not null`,
     [],
   )
-  return rows.map((row) => ({ runbook: text(row, 'runbook'), cluster: text(row, 'cluster') }))
+  return rows.map((row) => ({ runbook: textColumn(row, 'runbook'), cluster: textColumn(row, 'cluster') }))
 }
 
 export async function recentRuns(
@@ -61,13 +61,13 @@ export async function recentRuns(
     cluster === undefined ? [depth] : [cluster, depth],
   )
   return rows.map((row) => ({
-    run: text(row, 'run'),
+    run: textColumn(row, 'run'),
     workflow: String(row['workflow']),
-    runbook: text(row, 'runbook'),
-    cluster: text(row, 'cluster'),
-    beganMs: Date.parse(text(row, 'began')),
+    runbook: textColumn(row, 'runbook'),
+    cluster: textColumn(row, 'cluster'),
+    beganMs: Date.parse(textColumn(row, 'began')),
     ...(row['outcome'] !== null && {
-      ended: { outcome: text(row, 'outcome'), atMs: Date.parse(text(row, 'ended')) },
+      ended: { outcome: textColumn(row, 'outcome'), atMs: Date.parse(textColumn(row, 'ended')) },
     }),
   }))
 }
@@ -127,7 +127,7 @@ function filters(query: RunQuery) {
 }
 
 function encodeCursor(row: Row): string {
-  return Buffer.from(JSON.stringify([text(row, 'at'), text(row, 'run')])).toString('base64url')
+  return Buffer.from(JSON.stringify([textColumn(row, 'at'), textColumn(row, 'run')])).toString('base64url')
 }
 
 function decodeCursor(cursor: string): readonly [string, string] {
@@ -139,14 +139,14 @@ function decodeCursor(cursor: string): readonly [string, string] {
 
 function runRow({ name }: Database, row: Row): RunRow {
   const eventIn = (column: 'began' | 'admitted' | 'ended') =>
-    row[column] === null ? undefined : parseStored<AuditEvent>(name, text(row, column))
+    row[column] === null ? undefined : parseStored<AuditEvent>(name, textColumn(row, column))
   const [began, admitted, ended] = [eventIn('began'), eventIn('admitted'), eventIn('ended')]
   const { by, signer } = admitted?.name === 'run.admitted' ? admitted.data : {}
-  const hold = row['hold'] === null ? undefined : parseStored<Checkpoint>(name, text(row, 'hold'))
+  const hold = row['hold'] === null ? undefined : parseStored<Checkpoint>(name, textColumn(row, 'hold'))
   return {
-    run: text(row, 'run'),
-    workflow: text(row, 'workflow'),
-    beganMs: Date.parse(text(row, 'at')),
+    run: textColumn(row, 'run'),
+    workflow: textColumn(row, 'workflow'),
+    beganMs: Date.parse(textColumn(row, 'at')),
     ...(began?.name === 'run.began' ? { began: began.data } : {}),
     ...(by !== undefined && { requester: { by, signer } }),
     ...(ended?.name === 'run.ended' ? { ended: ended.data } : {}),

@@ -2,7 +2,7 @@ import type { Archive, CheckpointContext } from './archive.ts'
 import { chained, noHash } from './chain.ts'
 import { blobsOf, columnsOf } from './columns.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
-import { insert, number, parseStored, statement, type Steps, text } from './sql.ts'
+import { insertStatement, number, parseStored, statement, type Steps, textColumn } from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, StoreError } from './store.ts'
 
 /** The last link of a run's chain. */
@@ -15,7 +15,7 @@ export function* appendSteps(events: readonly NewEvent[]): Steps<void> {
     const end = ends.get(event.run) ?? (yield* endOf(event.run))
     const { event: whole, text: stored, hash } = chained(event, end.seq + 1, end.hash)
     const row = { ...columnsOf(whole), hash, text: stored }
-    const inserted = yield insert('events', row, 'on conflict (run, id) do nothing returning seq')
+    const inserted = yield insertStatement('events', row, 'on conflict (run, id) do nothing returning seq')
     if (inserted.length > 0) yield* linkBlobs(whole)
     ends.set(event.run, inserted.length > 0 ? { seq: end.seq + 1, hash } : end)
   }
@@ -27,7 +27,13 @@ function* headOf(run: string): Steps<CheckpointContext['head']> {
     'select seq, hash, workflow from events where run = ? order by seq desc limit 1',
     run,
   )
-  return last && { seq: number(last, 'seq'), hash: text(last, 'hash'), workflow: text(last, 'workflow') }
+  return (
+    last && {
+      seq: number(last, 'seq'),
+      hash: textColumn(last, 'hash'),
+      workflow: textColumn(last, 'workflow'),
+    }
+  )
 }
 
 function* endOf(run: string): Steps<ChainEnd> {
@@ -50,7 +56,7 @@ function* linkBlobs(event: AuditEvent): Steps<void> {
       throw new StoreError(
         `Event ${event.id} of run ${event.run} references blob ${digest}, which is not in the audit log. Store the blob first.`,
       )
-    yield insert('uses', { run: event.run, sha256: digest }, 'on conflict do nothing')
+    yield insertStatement('uses', { run: event.run, sha256: digest }, 'on conflict do nothing')
   }
 }
 
@@ -63,7 +69,16 @@ export function* checkpointSteps(
   if (made === undefined) return undefined
   const { n, kind, seq } = made.checkpoint
   const { hash, signature, publicKey } = made
-  yield insert('checkpoints', { n, kind, run, seq, hash, signature, public_key: publicKey, text: made.text })
+  yield insertStatement('checkpoints', {
+    n,
+    kind,
+    run,
+    seq,
+    hash,
+    signature,
+    public_key: publicKey,
+    text: made.text,
+  })
   if (kind === 'removed') yield* remove(run)
   return made
 }
@@ -74,9 +89,9 @@ function* contextFor(run: string): Steps<CheckpointContext> {
   const before = yield statement('select text from checkpoints where run = ? order by n', run)
   return {
     n: last === undefined ? 1 : number(last, 'n') + 1,
-    prev: last === undefined ? noHash : text(last, 'hash'),
+    prev: last === undefined ? noHash : textColumn(last, 'hash'),
     ...(head && { head }),
-    before: before.map((row) => parseStored<Checkpoint>('the audit log', text(row, 'text'))),
+    before: before.map((row) => parseStored<Checkpoint>('the audit log', textColumn(row, 'text'))),
   }
 }
 
@@ -88,6 +103,6 @@ function* remove(run: string): Steps<void> {
   for (const row of used)
     yield statement(
       'delete from blobs where sha256 = ? and not exists (select 1 from uses where uses.sha256 = blobs.sha256)',
-      text(row, 'sha256'),
+      textColumn(row, 'sha256'),
     )
 }

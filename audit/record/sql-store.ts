@@ -4,12 +4,20 @@ import type { Archive } from './archive.ts'
 import { appendSteps, checkpointSteps } from './sql-steps.ts'
 import { createGroup } from './group.ts'
 import { createNotes } from './notes.ts'
-import { runKinds, runsPage, recentRuns } from './runs.ts'
-import { type Database, insert, parseStored, placeholders, type Row, text, type Value } from './sql.ts'
+import { runKinds, readRunsPage, recentRuns } from './runs.ts'
+import {
+  type Database,
+  insertStatement,
+  parseStored,
+  placeholders,
+  type Row,
+  textColumn,
+  type Value,
+} from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, type StoredEvent, StoreError } from './store.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
 import { sha256 } from './chain.ts'
-import { codeOf } from './failure.ts'
+import { storeErrorCode } from './failure.ts'
 
 /** Creates a store on top of either SQLite or Postgres. */
 export function createSqlStore(database: Database, isSnapshot = false): Archive {
@@ -39,19 +47,19 @@ export function createSqlStore(database: Database, isSnapshot = false): Archive 
       if (found.length > 0) return digest
       const row = { sha256: digest, ...packed(content) }
       await database.write([], function* () {
-        yield insert('blobs', row, 'on conflict do nothing')
+        yield insertStatement('blobs', row, 'on conflict do nothing')
       })
       return digest
     },
     blob: async (digest) => {
       const [row] = await database.read('select gzip, content from blobs where sha256 = ?', [digest])
       if (row === undefined) return undefined
-      const content = unpacked(row)
+      const content = blobContent(row)
       if (content === undefined || sha256(content) !== digest)
         throw new StoreError(`The blob ${digest} in ${database.name} does not match its digest.`)
       return content
     },
-    runs: (query = {}) => runsPage(database, query),
+    runs: (query = {}) => readRunsPage(database, query),
     runKinds: () => runKinds(database),
     recentRuns: (depth, cluster) => recentRuns(database, depth, cluster),
     async *events(run) {
@@ -68,13 +76,13 @@ export function createSqlStore(database: Database, isSnapshot = false): Archive 
     async *keys() {
       const select = 'run from (select run from events union select run from uses) found'
       for await (const row of rowsInOrder(database, { select, key: 'run', pageSize: 10_000 }))
-        yield text(row, 'run')
+        yield textColumn(row, 'run')
     },
     eventRows,
     checkpointRows,
     uses: async (run) => {
       const rows = await database.read('select sha256 from uses where run = ? order by sha256', [run])
-      return rows.map((row) => text(row, 'sha256'))
+      return rows.map((row) => textColumn(row, 'sha256'))
     },
     blobRows: (run) =>
       rowsInOrder(database, {
@@ -99,7 +107,10 @@ const MAX_CALLS_PER_BATCH = 256
 /** Checks whether an error was caused by an event that failed validation, a database constraint or a size limit. */
 function isEventError(error: unknown): boolean {
   if (!(error instanceof StoreError)) return false
-  return error.cause === undefined || /^(SQLITE_CONSTRAINT|SQLITE_TOOBIG|2[23]|54)/.test(codeOf(error.cause))
+  return (
+    error.cause === undefined ||
+    /^(SQLITE_CONSTRAINT|SQLITE_TOOBIG|2[23]|54)/.test(storeErrorCode(error.cause))
+  )
 }
 
 function lockOf(run: string): string {
@@ -140,18 +151,18 @@ async function* rowsInOrder(database: Database, selection: Selection): AsyncGene
 }
 
 function storedEvent({ name }: Database, row: Row): StoredEvent {
-  const stored = text(row, 'text')
-  return { event: parseStored<AuditEvent>(name, stored), text: stored, hash: text(row, 'hash') }
+  const stored = textColumn(row, 'text')
+  return { event: parseStored<AuditEvent>(name, stored), text: stored, hash: textColumn(row, 'hash') }
 }
 
 function storedCheckpoint({ name }: Database, row: Row): StoredCheckpoint {
-  const stored = text(row, 'text')
+  const stored = textColumn(row, 'text')
   return {
     checkpoint: parseStored<Checkpoint>(name, stored),
     text: stored,
-    hash: text(row, 'hash'),
-    signature: text(row, 'signature'),
-    publicKey: text(row, 'public_key'),
+    hash: textColumn(row, 'hash'),
+    signature: textColumn(row, 'signature'),
+    publicKey: textColumn(row, 'public_key'),
   }
 }
 
@@ -163,7 +174,7 @@ function packed(content: Uint8Array): Row {
 }
 
 /** Returns the uncompressed content of a `blobs` row, or undefined if it cannot be decompressed. */
-export function unpacked(row: Row): Uint8Array | undefined {
+export function blobContent(row: Row): Uint8Array | undefined {
   const { gzip, content } = row
   if (!ArrayBuffer.isView(content)) return undefined
   if (gzip === 0) return content

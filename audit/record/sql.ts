@@ -41,7 +41,7 @@ export function statement(sql: string, ...values: readonly Value[]): Statement {
 }
 
 /** Builds a statement that inserts a row. `clauses` follow the values. The row's keys must be constants. */
-export function insert(table: string, row: Row, clauses = ''): Statement {
+export function insertStatement(table: string, row: Row, clauses = ''): Statement {
   const columns = Object.keys(row)
   const sql = `insert into ${table} (${columns.join(', ')}) values (${placeholders(columns)}) ${clauses}`
   return { sql, values: Object.values(row) }
@@ -66,7 +66,7 @@ export function parseStored<Stored>(name: string, stored: string): Stored {
 }
 
 /** Reads a column that the schema declares as text. */
-export function text(row: Row, column: string): string {
+export function textColumn(row: Row, column: string): string {
   const value = row[column]
   if (typeof value !== 'string') throw new TypeError(`column "${column}" is not a string`)
   return value

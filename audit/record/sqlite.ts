@@ -5,7 +5,7 @@ import { DatabaseSync, enhance, type StatementSyncInstance } from '@photostructu
 import { orElse } from '../../dsl/util/attempt.ts'
 import { capitalized } from '../../dsl/util/text.ts'
 import type { Archive } from './archive.ts'
-import { type AdviceByCode, codeOf, storeError } from './failure.ts'
+import { type AdviceByCode, storeErrorCode, storeError } from './failure.ts'
 import type { Database, Row, Steps, Value } from './sql.ts'
 import { createSqlStore } from './sql-store.ts'
 import { applicationId, notesSchema, schema, schemaVersion } from './sqlite-schema.ts'
@@ -155,7 +155,7 @@ function emptyLog(connection: Connection): void {
 }
 
 const isBusy = (error: unknown): boolean =>
-  error instanceof StoreError && codeOf(error.cause) === 'SQLITE_BUSY'
+  error instanceof StoreError && storeErrorCode(error.cause) === 'SQLITE_BUSY'
 
 /** Runs `work` and converts any error to a `StoreError` with a hint. */
 function translated<Result>(name: string, work: () => Result): Result {

@@ -4,7 +4,7 @@ import type { Availability } from '../../views/availability.ts'
 import { lossWording, lostWindow, type Recovery, wordingText } from '../../views/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, RunBegan } from '../record/event.ts'
-import { compact, entriesOf } from './lines.ts'
+import { compact, jsonEntries } from './lines.ts'
 import type { Report, RunSummaryFacts, StepReport } from './model.ts'
 import { unknownIfIncomplete } from './words.ts'
 
@@ -74,7 +74,7 @@ function lostInSteps(steps: readonly StepReport[]): readonly string[] {
  * unknown.
  */
 const lostOutputs = (outputs: Json | undefined): readonly string[] =>
-  entriesOf(outputs)
+  jsonEntries(outputs)
     .filter(([name, value]) => /^lost([A-Z]|$)/.test(name) && !noLoss.has(compact(value)))
     .map(([name, value]) =>
       name === 'lost' ? compact(value) : `${name}: ${value === -1 ? 'unknown' : compact(value)}`,

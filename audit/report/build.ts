@@ -5,7 +5,7 @@ import type { Store, Verification } from '../record/store.ts'
 import { type Incomplete, missingStepFinder } from '../verify/missing-steps.ts'
 import { answerOf, type RunFacts } from './answer.ts'
 import { attemptsCollector, type Limits, momentOf, selectSteps } from './attempts.ts'
-import { commandLine, commandText, compact } from './lines.ts'
+import { commandLine, recordedCallText, compact } from './lines.ts'
 import { clusterCollector, nowText } from './cluster.ts'
 import { incidentCollector } from './incident.ts'
 import type { Bypassed, Call, GuardReport, Repeated, Report, StepReport, Try, Unfinished } from './model.ts'
@@ -199,5 +199,7 @@ const endOf =
   ({ calls }: Try): boolean =>
     calls.some(
       (other) =>
-        other.host === call.host && other.status !== 'unfinished' && commandText(other) === commandText(call),
+        other.host === call.host &&
+        other.status !== 'unfinished' &&
+        recordedCallText(other) === recordedCallText(call),
     )

@@ -1,7 +1,7 @@
 import type { ColumnKind } from './document.ts'
 import type { Markup } from './markup.ts'
 import { moment } from './times.ts'
-import { shortened } from './visible.ts'
+import { truncatedWithCount } from './visible.ts'
 import type { Label } from './words.ts'
 import { countOf } from '../../dsl/util/text.ts'
 
@@ -73,20 +73,20 @@ export const isBlank = (text: Text): boolean =>
   text === undefined || text === false || text === '' || (isList(text) && text.every(isBlank))
 
 /** Marks a string as Quorate's own trusted text. */
-export const own = (text: string): Part => ({ [part]: true, kind: 'own', text })
+export const ownText = (text: string): Part => ({ [part]: true, kind: 'own', text })
 
 /** Builds a sentence. Its literal parts are trusted text, and interpolated values follow the rules of `Text`. */
 export const phrase = (parts: TemplateStringsArray, ...values: readonly Text[]): Text =>
-  parts.flatMap((text, at) => [own(text), values[at]])
+  parts.flatMap((text, at) => [ownText(text), values[at]])
 
 /** Marks external text to be shown as code in every format. */
-export const code = (text: string | undefined): Text => text && { [part]: true, kind: 'code', text }
+export const codePart = (text: string | undefined): Text => text && { [part]: true, kind: 'code', text }
 
 export const label = (value: Label): Part => ({ [part]: true, kind: 'label', label: value })
 
 export const blobLink = (sha256: string): Part => ({ [part]: true, kind: 'blob', sha256 })
 
-export const time = (ms: number): Part => own(`${moment(ms)} UTC`)
+export const time = (ms: number): Part => ownText(`${moment(ms)} UTC`)
 
 /** Lists several values for one term. */
 export const items = (values: readonly Text[]): Text =>
@@ -94,7 +94,7 @@ export const items = (values: readonly Text[]): Text =>
 
 /** Joins facts with commas and skips blank ones. */
 export const joined = (facts: readonly Text[]): Text =>
-  facts.filter((fact) => !isBlank(fact)).flatMap((fact, at) => (at === 0 ? [fact] : [own(', '), fact]))
+  facts.filter((fact) => !isBlank(fact)).flatMap((fact, at) => (at === 0 ? [fact] : [ownText(', '), fact]))
 
 /** Formats secondary details, separated by commas, to follow a piece of text. */
 export function aside(...facts: readonly Text[]): Text {
@@ -110,7 +110,7 @@ export const box = (tone: Label['tone'], ...blocks: Blocks): Block => ({ kind: '
 
 export const heading = (text: Text): Block => ({ kind: 'heading', text })
 
-export const list = (values: readonly Text[]): Block | false =>
+export const listBlock = (values: readonly Text[]): Block | false =>
   values.length > 0 && { kind: 'list', items: values }
 
 export const terms = (...rows: readonly (readonly [string, Text])[]): Block => ({
@@ -118,12 +118,12 @@ export const terms = (...rows: readonly (readonly [string, Text])[]): Block => (
   terms: rows,
 })
 
-export const message = (text: string): Block => {
-  return { kind: 'quote', preformatted: false, text: shortened(text, 4000) }
+export const messageBlock = (text: string): Block => {
+  return { kind: 'quote', preformatted: false, text: truncatedWithCount(text, 4000) }
 }
 
 export const preformatted = (text: string, most = 12_000): Block => {
-  return { kind: 'quote', preformatted: true, text: shortened(text, most) }
+  return { kind: 'quote', preformatted: true, text: truncatedWithCount(text, most) }
 }
 
 /** Renders the first `most` items of a long list, followed by a note about the omitted items. */
@@ -134,5 +134,5 @@ export const limited = <Item>(
 ): Blocks => [
   ...print(values.slice(0, most)),
   values.length > most &&
-    note(own(`${countOf(values.length - most, 'more is', 'more are')} in the JSON report.`)),
+    note(ownText(`${countOf(values.length - most, 'more is', 'more are')} in the JSON report.`)),
 ]

@@ -1,14 +1,14 @@
 import { expect, test } from '@jest/globals'
 import { limited } from './content.ts'
-import { lostSurveyIn, survivorLoss } from '../etcd/survey.ts'
-import { shortened } from './visible.ts'
+import { lostSurveyIn, missingEntries } from '../etcd/survey.ts'
+import { truncatedWithCount } from './visible.ts'
 
 test('a count of one is in the singular', () => {
-  expect(shortened('ab', 1)).toBe('a … (1 more character)')
+  expect(truncatedWithCount('ab', 1)).toBe('a … (1 more character)')
   expect(JSON.stringify(limited([1, 2], 1, () => []))).toContain('1 more is in the JSON report.')
   const hosts = [{ host: 'h1', reachable: true, index: 8, commit: 7 }]
   const survey = lostSurveyIn('recover.survey', { lost: true, hosts, whyIndexUnknown: '' })
-  expect(survey && survivorLoss(survey, 'h1').whyMore).toMatch(/^The last entry of its Raft log was not/)
+  expect(survey && missingEntries(survey, 'h1').whyMore).toMatch(/^The last entry of its Raft log was not/)
 })
 
 test.each([
@@ -19,5 +19,5 @@ test.each([
   const hosts = [{ host: 'h1', reachable: true, index: 8, commit: 8 }]
   const seen = { lost: true, hosts, knownIndex: 8, knownRevision: 25, conflicts }
   const survey = lostSurveyIn('recover.survey', seen)
-  expect(survey && survivorLoss(survey, 'h1', 5).lost).toBe(lost)
+  expect(survey && missingEntries(survey, 'h1', 5).lost).toBe(lost)
 })

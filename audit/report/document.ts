@@ -37,7 +37,7 @@ export const listHtml = (items: readonly Content[]): Markup =>
   </ul>`
 
 /** Renders a table. A table wider than the page scrolls independently, and can be scrolled with the keyboard. */
-export const table = (
+export const htmlTable = (
   caption: string,
   heads: readonly (string | readonly [title: string, style: string])[],
   rows: readonly Content[],
@@ -76,7 +76,7 @@ export function tableOf<Row>(
     html`<tr>
       ${columns.map(([title, cell, kind]) => cellOf(title, cell(row), kind))}
     </tr>`
-  return table(caption, heads, rows.map(rowOf), style)
+  return htmlTable(caption, heads, rows.map(rowOf), style)
 }
 
 function cellOf(title: string, content: Content, kind: ColumnKind | undefined): Markup {

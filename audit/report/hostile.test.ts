@@ -7,7 +7,7 @@ import { htmlReport } from './html.ts'
 import { markdownReport } from './markdown.ts'
 import { html, markupText } from './markup.ts'
 import type { Report } from './model.ts'
-import { oneLine, shortened, visible } from './visible.ts'
+import { visibleLine, truncatedWithCount, visible } from './visible.ts'
 
 /** test/audit-pages.full.test.ts checks the same report in a real browser. */
 function hostileReport(): Report {
@@ -88,9 +88,9 @@ test.each(hostileTexts.map((text) => [JSON.stringify(text.slice(0, 40)), text]))
   '%s becomes visible and harmless',
   (_, text) => {
     expect(visible(text)).not.toMatch(/(?![\n\t])[\p{Cc}\p{Cf}\p{Cs}]/u)
-    expect(oneLine(text)).not.toMatch(/[\n\t\r]/)
+    expect(visibleLine(text)).not.toMatch(/[\n\t\r]/)
     expect(markupText(html`<i title="${text}">${text}</i>`)).toMatch(/^<i title="[^"<>]*">[^<>]*<\/i>$/s)
-    expect(shortened(text, 1)).not.toMatch(/[\u{d800}-\u{dbff}] …/u)
+    expect(truncatedWithCount(text, 1)).not.toMatch(/[\u{d800}-\u{dbff}] …/u)
   },
 )
 

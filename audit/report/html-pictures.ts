@@ -1,10 +1,20 @@
-import { type Block, type Blocks, code, limited, note, own, paragraph, phrase, time } from './content.ts'
+import {
+  type Block,
+  type Blocks,
+  codePart,
+  limited,
+  note,
+  ownText,
+  paragraph,
+  phrase,
+  time,
+} from './content.ts'
 import { type Bar, type Timeline, timelineOf } from './lanes.ts'
 import { type Content, html, type Markup } from './markup.ts'
 import type { MarginPoint, Report } from './model.ts'
 import { type Scale, type Stretch, ticksOf } from './scale.ts'
 import { clock, counted, lasted } from './times.ts'
-import { shortened } from './visible.ts'
+import { truncatedWithCount } from './visible.ts'
 import { isTrouble } from './attempts.ts'
 
 /** Builds a timeline with a lane for each host, drawn to scale, and a table with the same data. */
@@ -16,7 +26,7 @@ export function timelineBlocks(report: Report): Blocks {
   const breaks = scale.breaks.map(
     ({ fromMs, toMs }) => `${lasted(toMs - fromMs)} from ${clock(fromMs).slice(0, 8)}`,
   )
-  const idle = breaks.length > 0 && own(` Idle periods are compressed: ${breaks.join(', ')}.`)
+  const idle = breaks.length > 0 && ownText(` Idle periods are compressed: ${breaks.join(', ')}.`)
   return [
     note(phrase`${time(whole.fromMs)} to ${time(whole.toMs)}, to scale.${idle}`),
     {
@@ -29,9 +39,9 @@ export function timelineBlocks(report: Report): Blocks {
       [['Host', 'key'], ['Start (UTC)', 'short'], ['Duration', 'number'], ['Activity'], ['Outcome']],
       bars.map(({ name, fromMs, toMs, label, status }) => [
         name,
-        own(clock(fromMs)),
-        own(lasted(toMs - fromMs)),
-        shortened(label, 300),
+        ownText(clock(fromMs)),
+        ownText(lasted(toMs - fromMs)),
+        truncatedWithCount(label, 300),
         status,
       ]),
     ),
@@ -52,7 +62,7 @@ function foldedTable(caption: string, columns: Table['columns'], rows: Table['ro
     kind: 'details',
     style: '',
     open: false,
-    summary: own(`Table view (${counted(rows.length, 'row')})`),
+    summary: ownText(`Table view (${counted(rows.length, 'row')})`),
     blocks: limited(rows, 400, (first) => [{ kind: 'table', caption, columns, rows: first }]),
   }
 }
@@ -131,7 +141,7 @@ function rect(bar: Bar & { readonly count?: number }, row: number, scale: Scale)
   y="${row * rowHeight + (rowHeight + labelHeight - tall) / 2}"
   width="${percent(Math.max(0.2, scale.place(toMs) - from))}" height="${tall}"`
   const title = html`<title>
-    ${count > 1 ? `${counted(count, 'bar')}, starting with ` : ''}${shortened(label, 200)},
+    ${count > 1 ? `${counted(count, 'bar')}, starting with ` : ''}${truncatedWithCount(label, 200)},
     ${lasted(toMs - fromMs)}, ${status}
   </title>`
   const width = scale.place(toMs) - from
@@ -145,7 +155,7 @@ function rect(bar: Bar & { readonly count?: number }, row: number, scale: Scale)
       width="${percent(width)}"
       height="${labelHeight}"
     >
-      <text y="10">${shortened(label, 100)}</text>
+      <text y="10">${truncatedWithCount(label, 100)}</text>
     </svg>`
   return html`<rect ${isWrong(bar) ? hatched : html`class="${shape}"`} ${place}>${title}</rect>${name}`
 }
@@ -200,7 +210,7 @@ export function marginBlocks(report: Report): Blocks {
   const lowest = margin.reduce((low, point) => (point.margin < low.margin ? point : low))
   return [
     paragraph(
-      phrase`Number of members that can fail without losing quorum: ${said(first)} at the start, ${said(lowest)} at the lowest point (step ${code(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && own(' A value below 0 means that quorum was lost.')}`,
+      phrase`Number of members that can fail without losing quorum: ${said(first)} at the start, ${said(lowest)} at the lowest point (step ${codePart(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && ownText(' A value below 0 means that quorum was lost.')}`,
     ),
     { kind: 'drawing', markup: lane('tolerance', curve(points, whole, scale)) },
     foldedTable(

@@ -3,9 +3,9 @@ import { documentOf, policyOf, section, tableOf, listHtml } from './document.ts'
 import { patterns } from './html-pictures.ts'
 import { type Content, html } from './markup.ts'
 import type { Report } from './model.ts'
-import { reportSections, titleOf } from './sections.ts'
+import { reportSections, reportTitle } from './sections.ts'
 import { moment } from './times.ts'
-import { shortened } from './visible.ts'
+import { truncatedWithCount } from './visible.ts'
 import { badge } from './words.ts'
 import { quotedHtml } from './prose.ts'
 
@@ -14,7 +14,7 @@ export type BlobUrl = (sha256: string) => string
 
 /** Renders the report as a single file without scripts. `writtenMs` is the time at which it is generated. */
 export function htmlReport(report: Report, writtenMs: number): string {
-  const title = titleOf(report)
+  const title = reportTitle(report)
   return documentOf(
     title,
     policyOf(["form-action 'none'"]),
@@ -79,12 +79,12 @@ function blockHtml(block: Block, blobUrl?: BlobUrl): Content {
 export function textHtml(text: Text, blobUrl?: BlobUrl): Content {
   if (text === undefined || text === false) return undefined
   if (isList(text)) return text.map((one) => textHtml(one, blobUrl))
-  if (!isPart(text)) return quotedHtml(shortened(String(text), 2000))
+  if (!isPart(text)) return quotedHtml(truncatedWithCount(String(text), 2000))
   switch (text.kind) {
     case 'own':
       return text.text
     case 'code':
-      return html`<code>${shortened(text.text, 2000)}</code>`
+      return html`<code>${truncatedWithCount(text.text, 2000)}</code>`
     case 'label':
       return badge(text.label)
     case 'aside':

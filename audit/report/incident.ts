@@ -2,7 +2,7 @@ import { diagnosisOf } from '../../views/diagnosis.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { momentOf } from './attempts.ts'
-import { aside, code, items, own, phrase, type Text, time } from './content.ts'
+import { aside, codePart, items, ownText, phrase, type Text, time } from './content.ts'
 import type { IncidentTimes, RunSummaryFacts } from './model.ts'
 import { lasted } from './times.ts'
 
@@ -38,8 +38,8 @@ export function incidentFacts(
 ): readonly (readonly [string, Text])[] {
   const after = (ms: number | undefined): Text =>
     ms === undefined
-      ? own('not recorded')
-      : [time(ms), ms >= firedMs && aside(phrase`${own(lasted(ms - firedMs))} after it fired`)]
+      ? ownText('not recorded')
+      : [time(ms), ms >= firedMs && aside(phrase`${ownText(lasted(ms - firedMs))} after it fired`)]
   const listOf = (name: string): readonly string[] => [recordOf(outputs)[name] ?? []].flat().map(String)
   const rows = alerts.slice(0, 10).map(({ name, instance, summary }) => [name, aside(instance, summary)])
   return [
@@ -51,6 +51,6 @@ export function incidentFacts(
     ['Approved', askedMs !== undefined && after(consentMs)],
     ['Healthy at', after(healthyMs)],
     ['Findings', items(listOf('findings'))],
-    ['Runs', items(listOf('runs').map(code))],
+    ['Runs', items(listOf('runs').map(codePart))],
   ]
 }

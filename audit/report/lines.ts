@@ -10,11 +10,15 @@ export const compact = (value: Json | undefined): string =>
   value === undefined ? '' : typeof value === 'string' ? value : JSON.stringify(value)
 
 /** Returns the entries of a map, or none for any other value. */
-export const entriesOf = (value: Json | undefined): readonly (readonly [string, Json])[] =>
+export const jsonEntries = (value: Json | undefined): readonly (readonly [string, Json])[] =>
   isJsonMap(value) ? Object.entries(value) : []
 
 /** Formats a command with shell quoting, or an etcd call with its request. */
-export const commandText = ({ argv = [], call, request }: Pick<Call, 'argv' | 'call' | 'request'>): string =>
+export const recordedCallText = ({
+  argv = [],
+  call,
+  request,
+}: Pick<Call, 'argv' | 'call' | 'request'>): string =>
   call === undefined
     ? argv
         .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`))
@@ -23,7 +27,7 @@ export const commandText = ({ argv = [], call, request }: Pick<Call, 'argv' | 'c
 
 /** Formats a call on one line, showing the length of a script instead of its content. */
 export const commandLine = (call: Call): string =>
-  call.argv === undefined ? commandText(call) : argvText(call.argv)
+  call.argv === undefined ? recordedCallText(call) : argvText(call.argv)
 
 /** Describes the state of a member. */
 export const memberText = (member: MemberState | undefined): string =>

@@ -1,8 +1,8 @@
 import { type Block, type Blocks, isBlank, isList, isPart, type Text } from './content.ts'
 import type { Report } from './model.ts'
-import { reportSections, titleOf } from './sections.ts'
+import { reportSections, reportTitle } from './sections.ts'
 import { moment } from './times.ts'
-import { oneLine, shortened, visible } from './visible.ts'
+import { visibleLine, truncatedWithCount, visible } from './visible.ts'
 
 /**
  * Renders the report as Markdown. All external text is shown as inline code or in a fenced block, so any markup, links
@@ -11,7 +11,7 @@ import { oneLine, shortened, visible } from './visible.ts'
  */
 export function markdownReport(report: Report, writtenMs: number, { full = false } = {}): string {
   const parts = [
-    `# Report: ${span(titleOf(report))}`,
+    `# Report: ${span(reportTitle(report))}`,
     `Generated at ${moment(writtenMs)} UTC from Quorate’s audit log. All times are UTC.`,
     ...reportSections(report, { brief: !full })
       .filter(({ drawn }) => !drawn)
@@ -87,7 +87,7 @@ function line(text: Text): string {
 
 /** Formats text as inline code. */
 function span(text: string): string {
-  const content = oneLine(shortened(text, 2000)).replace(/ +/g, ' ').trim()
+  const content = visibleLine(truncatedWithCount(text, 2000)).replace(/ +/g, ' ').trim()
   if (content === '') return '(empty)'
   const fence = '`'.repeat(longestTicks(content) + 1)
   return fence.length === 1 ? `\`${content}\`` : `${fence} ${content} ${fence}`

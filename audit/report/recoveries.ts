@@ -8,7 +8,7 @@ import type { VerifyOptions } from '../verify/verify.ts'
 import { readReport, summaryOnly } from './build.ts'
 import { maxEventsVerifiedAtOnce, mayRecover } from './listed.ts'
 import { readProgram } from './program.ts'
-import { kindOf, type RecoveryRow, recoveryRow } from './recovery-row.ts'
+import { recoveryKind, type RecoveryRow, recoveryRow } from './recovery-row.ts'
 
 export const maxRecoveries = 1000
 
@@ -24,7 +24,7 @@ export async function listRecoveries(store: Archive, query: RunQuery, trust?: Ve
     if (!programs.has(digest)) programs.set(digest, mayRestore(await readProgram(view, digest)))
     if (row.ended?.outcome === 'planned' || !(mayRecover(row) || programs.get(digest))) return
     const report = await readReport(view, row.run, { limits: summaryOnly })
-    const kind = report && kindOf(report)
+    const kind = report && recoveryKind(report)
     if (!report || !kind) return
     events += row.events
     const verification = events <= maxEventsVerifiedAtOnce ? await verifyRun(view, row.run, trust) : undefined

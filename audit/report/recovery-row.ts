@@ -38,7 +38,7 @@ export const kindNames = {
 type RecoveryKind = keyof typeof kindNames
 
 /** Returns undefined if the run restored nothing. The missing steps of an incomplete run may have. */
-export function kindOf({ recovery, restored, incomplete, margin }: Report): RecoveryKind | undefined {
+export function recoveryKind({ recovery, restored, incomplete, margin }: Report): RecoveryKind | undefined {
   if (incomplete) return 'unknown'
   if (recovery?.wrongData) return 'wrong-data'
   if (recovery) return recovery.planned ? plannedWork(recovery) : 'quorum-lost'

@@ -8,16 +8,16 @@ import {
   type Block,
   type Blocks,
   box,
-  code,
+  codePart,
   heading,
   items,
   joined,
   label,
   limited,
-  list,
-  message,
+  listBlock,
+  messageBlock,
   note,
-  own,
+  ownText,
   paragraph,
   phrase,
   type Section,
@@ -27,11 +27,11 @@ import {
 } from './content.ts'
 import { hasNewId } from './cluster.ts'
 import { marginBlocks, timelineBlocks } from './html-pictures.ts'
-import { compact, entriesOf, memberText } from './lines.ts'
+import { compact, jsonEntries, memberText } from './lines.ts'
 import type { Report, Trouble } from './model.ts'
 import { mayLackDecisions } from './people.ts'
 import { stepBlocks } from './step-section.ts'
-import { originOf, summaryBlocks } from './summary-section.ts'
+import { decisionOrigin, summaryBlocks } from './summary-section.ts'
 import { counted } from './times.ts'
 import { cautionsOf, statuses, verdicts, verificationLabel } from './words.ts'
 import { withUnknowns } from '../../views/run/outputs.ts'
@@ -58,7 +58,7 @@ export function reportSections(report: Report, { brief = false } = {}): readonly
   return all.filter(({ blocks }) => blocks.some(Boolean))
 }
 
-export const titleOf = ({ answer: { title, runbook, workflow, cluster } }: Report): string =>
+export const reportTitle = ({ answer: { title, runbook, workflow, cluster } }: Report): string =>
   `${title ?? runbook ?? workflow}${cluster === undefined ? '' : ` · ${cluster}`}`
 
 function requestBlocks({ answer, typedInputs }: Report): Blocks {
@@ -70,8 +70,8 @@ function requestBlocks({ answer, typedInputs }: Report): Blocks {
       ['Lock', lock?.name ?? lock?.hosts?.join(', ')],
       ['Locked clusters', lock?.clusters?.join(', ') || undefined],
       ['Runbook', runbook],
-      ['Definition', hash && code(`sha256:${hash}`)],
-      ['Plan', code(plan)],
+      ['Definition', hash && codePart(`sha256:${hash}`)],
+      ['Plan', codePart(plan)],
       ['Inputs', pairs(typedInputs ?? inputs)],
       ['Outputs', pairs(isJsonMap(outputs) ? withFindingCodes(withUnknowns(outputs)) : outputs)],
     ),
@@ -81,23 +81,23 @@ function requestBlocks({ answer, typedInputs }: Report): Blocks {
 /** Formats the entries of a map as `name: value`. */
 export function pairs(value: Json | undefined): Text {
   if (value === undefined || value === null) return undefined
-  if (typeof value !== 'object' || Array.isArray(value)) return code(compact(value))
+  if (typeof value !== 'object' || Array.isArray(value)) return codePart(compact(value))
   return items(
-    entriesOf(value).map(([name, one]) => phrase`${name}: ${code(compact(one)) || own('(empty)')}`),
+    jsonEntries(value).map(([name, one]) => phrase`${name}: ${codePart(compact(one)) || ownText('(empty)')}`),
   )
 }
 
 function failureBlock(trouble: Trouble): Block {
   const { step, summary, action, host, status, atMs, decided, later, last } = trouble
-  const ending = last && own('the run ended with this failure')
+  const ending = last && ownText('the run ended with this failure')
   return box(
     statuses[status].tone,
     heading(summary ?? step),
     paragraph([
       label(statuses[status]),
-      aside(summary && code(step), action, host && phrase`on ${host}`, time(atMs), ending),
+      aside(summary && codePart(step), action, host && phrase`on ${host}`, time(atMs), ending),
     ]),
-    message(trouble.message),
+    messageBlock(trouble.message),
     decided !== undefined && note(phrase`Decision: ${decided}`),
     later !== undefined && note(phrase`Next attempt: ${label(statuses[later])}`),
   )
@@ -105,22 +105,22 @@ function failureBlock(trouble: Trouble): Block {
 
 function cautionBlocks(report: Report): Blocks {
   const cautions = cautionsOf(report)
-  return [cautions.length > 0 && box('warn', ...limited(cautions, 20, (first) => [list(first)]))]
+  return [cautions.length > 0 && box('warn', ...limited(cautions, 20, (first) => [listBlock(first)]))]
 }
 
 function decisionBlocks(report: Report): Blocks {
   const listed = limited(report.decisions, 200, (first) => first.flatMap(questionBlocks))
   if (mayLackDecisions(report))
-    return [note(own('Decisions may be missing until the run finishes.')), ...listed]
-  return report.decisions.length === 0 ? [paragraph(own('No decisions were requested or made.'))] : listed
+    return [note(ownText('Decisions may be missing until the run finishes.')), ...listed]
+  return report.decisions.length === 0 ? [paragraph(ownText('No decisions were requested or made.'))] : listed
 }
 
 const missingBlocks = ({ incomplete }: Report): Blocks =>
   limited(incomplete?.steps ?? [], 200, (first) => [
-    list(
+    listBlock(
       first.map(({ step, action, summary, status }) => [
-        summary ?? code(step),
-        aside(summary && code(step), action, phrase`${own(status)} according to Temporal`),
+        summary ?? codePart(step),
+        aside(summary && codePart(step), action, phrase`${ownText(status)} according to Temporal`),
       ]),
     ),
   ])
@@ -128,7 +128,7 @@ const missingBlocks = ({ incomplete }: Report): Blocks =>
 function questionBlocks(decision: Report['decisions'][number]): Blocks {
   const { step, summary, what, message: text, roles, people, allows, askedMs, answers, unanswered } = decision
   return [
-    heading(summary ?? step ?? answers[0]?.decision ?? own('question')),
+    heading(summary ?? step ?? answers[0]?.decision ?? ownText('question')),
     askedMs !== undefined &&
       note(
         joined([
@@ -140,20 +140,20 @@ function questionBlocks(decision: Report['decisions'][number]): Blocks {
         ]),
       ),
     // A runbook marks bold text with `**`.
-    text !== undefined && message(decision.isPlain ? text : text.replace(/\*\*([^*\n]+)\*\*/g, '$1')),
+    text !== undefined && messageBlock(decision.isPlain ? text : text.replace(/\*\*([^*\n]+)\*\*/g, '$1')),
     decision.harm && note(phrase`An approval covers ${harmText(decision.harm)}.`),
     allows !== undefined && note(phrase`${allows}`),
-    list([
+    listBlock([
       ...answers.map((one) => [
         phrase`${identityText(one)}: ${one.decision}`,
         one.value !== undefined && phrase` with the value “${one.value}”`,
         one.comment && phrase` “${one.comment}”`,
         !one.accepted && phrase`, ${label(statuses.refused)}`,
         one.why && phrase`: ${one.why}`,
-        originOf(one),
+        decisionOrigin(one),
       ]),
       ...(unanswered === undefined ? [] : [phrase`Timed out without an answer: ${unanswered}`]),
-      ...(answers.length === 0 && unanswered === undefined ? [own('No answer was recorded.')] : []),
+      ...(answers.length === 0 && unanswered === undefined ? [ownText('No answer was recorded.')] : []),
     ]),
   ]
 }
@@ -192,12 +192,13 @@ function clusterBlocks({ cluster }: Report): Blocks {
     changesAfter > 0 && paragraph(unknownAfter),
     hasNewId(cluster) &&
       paragraph(
-        phrase`This is a new cluster with ID ${code(after.clusterId)} (previously ${code(before.clusterId)}).`,
+        phrase`This is a new cluster with ID ${codePart(after.clusterId)} (previously ${codePart(before.clusterId)}).`,
       ),
-    list(differences.map(({ kind, member, what }) => phrase`${own(kind)} ${member}: ${what.join(', ')}`)) ||
-      paragraph(own(unchanged)),
+    listBlock(
+      differences.map(({ kind, member, what }) => phrase`${ownText(kind)} ${member}: ${what.join(', ')}`),
+    ) || paragraph(ownText(unchanged)),
     note(
-      phrase`First observed by step ${code(before.step)} at ${time(before.atMs)}, and last by step ${code(after.step)} at ${time(after.atMs)}.`,
+      phrase`First observed by step ${codePart(before.step)} at ${time(before.atMs)}, and last by step ${codePart(after.step)} at ${time(after.atMs)}.`,
     ),
     {
       kind: 'table',
@@ -207,7 +208,7 @@ function clusterBlocks({ cluster }: Report): Blocks {
         const [old, now] = [before, after].map(({ members }) =>
           memberText(members.find((member) => member.name === name)),
         )
-        return [name, old, old === now ? own('unchanged') : now]
+        return [name, old, old === now ? ownText('unchanged') : now]
       }),
     },
   ]
@@ -220,23 +221,25 @@ function recordBlocks({ verification, answer, history, counts }: Report): Blocks
   const { program, policy, run } = answer
   const { wrong = [], notes = [], signers = [], anchored } = verification ?? {}
   const keys = signers.map(
-    ({ fingerprint, trusted }) => phrase`${code(fingerprint)} (${own(trusted ? 'trusted' : 'not trusted')})`,
+    ({ fingerprint, trusted }) =>
+      phrase`${codePart(fingerprint)} (${ownText(trusted ? 'trusted' : 'not trusted')})`,
   )
   const copies = history?.executions.map(
-    ({ runId, events, blob }) => phrase`${code(runId)}: ${own(counted(events, 'event'))}, ${code(blob)}`,
+    ({ runId, events, blob }) =>
+      phrase`${codePart(runId)}: ${ownText(counted(events, 'event'))}, ${codePart(blob)}`,
   )
   return [
     paragraph(label(verificationLabel(verification))),
-    list([...wrong, ...notes].map(({ message: text }) => text)),
+    listBlock([...wrong, ...notes].map(({ message: text }) => text)),
     paragraph(
-      phrase`Each event contains the hash of the previous event. The last hash of a run is signed, and copies of the signature are stored outside the audit log. To repeat the check, run ${code('quorate audit verify')}. That command can also verify a bundle (${code('quorate audit report --format bundle')}) without access to the audit log or Temporal.`,
+      phrase`Each event contains the hash of the previous event. The last hash of a run is signed, and copies of the signature are stored outside the audit log. To repeat the check, run ${codePart('quorate audit verify')}. That command can also verify a bundle (${codePart('quorate audit report --format bundle')}) without access to the audit log or Temporal.`,
     ),
     terms(
-      ['Run key', code(run)],
-      ['Events', own(counted(counts.events, 'event'))],
+      ['Run key', codePart(run)],
+      ['Events', ownText(counted(counts.events, 'event'))],
       ['Signed by', items(keys)],
-      ['Anchors', anchored !== undefined && own(`${counted(anchored, 'checkpoint')} compared`)],
-      ['Program', code(program)],
+      ['Anchors', anchored !== undefined && ownText(`${counted(anchored, 'checkpoint')} compared`)],
+      ['Program', codePart(program)],
       ['Policy', pairs(policy)],
       ['Status in Temporal', history?.status],
       ['Copied histories', copies && items(copies)],

@@ -6,13 +6,13 @@ import {
   type Block,
   blobLink,
   type Blocks,
-  code,
+  codePart,
   heading,
   label,
-  list,
-  message,
+  listBlock,
+  messageBlock,
   note,
-  own,
+  ownText,
   paragraph,
   phrase,
   preformatted,
@@ -20,10 +20,10 @@ import {
   type Text,
   time,
 } from './content.ts'
-import { commandLine, commandText, compact } from './lines.ts'
+import { commandLine, recordedCallText, compact } from './lines.ts'
 import type { Call, Report, StepReport, Try } from './model.ts'
 import { clock, counted, lasted } from './times.ts'
-import { shortened } from './visible.ts'
+import { truncatedWithCount } from './visible.ts'
 import { callLabel, statuses } from './words.ts'
 import { stepMs, succeeded } from './attempts.ts'
 
@@ -38,45 +38,45 @@ export function stepBlocks({ steps, stepsLeftOut, counts }: Report, brief: boole
       ? 'The record is incomplete, so the numbers of steps, commands and etcd calls are unknown;'
       : `${counted(steps.length + stepsLeftOut, 'step')}, ${counted(commands, 'command')}, ${counted(etcdCalls, 'etcd call')},`
   return [
-    note(own(`${totals} ${counted(events, 'event')} recorded.`)),
+    note(ownText(`${totals} ${counted(events, 'event')} recorded.`)),
     ...(brief ? briefBlocks(steps) : steps.map(stepBlock)),
     leftOut(stepsLeftOut, 'step'),
   ]
 }
 
 const briefBlocks = (steps: readonly StepReport[]): Blocks => [
-  note(phrase`${code('quorate audit report RUN --full')} also shows the commands of successful steps.`),
-  list(steps.map((step) => stepBlock(step).summary)),
+  note(phrase`${codePart('quorate audit report RUN --full')} also shows the commands of successful steps.`),
+  listBlock(steps.map((step) => stepBlock(step).summary)),
   ...steps.filter(({ tries }) => !tries.every(({ status }) => succeeded(status))).map(stepBlock),
 ]
 
 const leftOut = (count: number, noun: string): Block | false =>
   count > 0 &&
-  note(own(`${counted(count, `more ${noun}`)} can be found in the JSON report and in the bundle.`))
+  note(ownText(`${counted(count, `more ${noun}`)} can be found in the JSON report and in the bundle.`))
 
 function stepBlock(report: StepReport): Extract<Block, { kind: 'details' }> {
   const { step, summary, action, effect, undo, gate, status, tries } = report
   const hosts = new Set(tries.flatMap(({ host, calls }) => [host, ...calls.map((call) => call.host)]))
   const facts: readonly Text[] = [
-    summary !== undefined && code(step),
+    summary !== undefined && codePart(step),
     action,
     effect,
-    undo && own('rollback'),
+    undo && ownText('rollback'),
     [...hosts]
       .filter((host) => host !== undefined)
       .slice(0, 5)
       .join(' '),
-    tries[0] && own(clock(tries[0].startedMs).slice(0, 8)),
-    own(lasted(stepMs(report))),
-    tries.length > 1 && own(`${tries.length} attempts`),
+    tries[0] && ownText(clock(tries[0].startedMs).slice(0, 8)),
+    ownText(lasted(stepMs(report))),
+    tries.length > 1 && ownText(`${tries.length} attempts`),
   ]
   return {
     kind: 'details',
     style: 'step',
     open: !succeeded(status),
-    summary: phrase`${label(isNotNeeded(tries.at(-1)) ? notNeeded : statuses[status])} ${summary ?? code(step)}${aside(...facts)}`,
+    summary: phrase`${label(isNotNeeded(tries.at(-1)) ? notNeeded : statuses[status])} ${summary ?? codePart(step)}${aside(...facts)}`,
     blocks: [
-      gate !== undefined && note(phrase`Waited until ${code(gate)}`),
+      gate !== undefined && note(phrase`Waited until ${codePart(gate)}`),
       ...tries.flatMap((one) => tryBlocks(one, tries.length > 1)),
     ],
   }
@@ -93,12 +93,12 @@ function tryBlocks(one: Try, isOneOfSeveral: boolean): Blocks {
       heading(
         phrase`${time(startedMs)}${attempt > 1 && phrase`, attempt ${attempt}`}: ${label(statuses[status])}`,
       ),
-    one.message !== undefined && message(one.message),
+    one.message !== undefined && messageBlock(one.message),
     terms(
       ['Started', time(startedMs)],
-      ['Duration', ms !== undefined && own(lasted(ms))],
+      ['Duration', ms !== undefined && ownText(lasted(ms))],
       ['Polls', polls],
-      ['Input', !isEmpty(input) && code(compact(input))],
+      ['Input', !isEmpty(input) && codePart(compact(input))],
     ),
     ...calls.map((call) => callBlock(call, succeeded(status))),
     leftOut(callsLeftOut, 'call'),
@@ -106,7 +106,7 @@ function tryBlocks(one: Try, isOneOfSeveral: boolean): Blocks {
       kind: 'details',
       style: 'call',
       open: false,
-      summary: own('Output'),
+      summary: ownText('Output'),
       blocks: [preformatted(JSON.stringify(output, undefined, 1), 6000)],
     },
   ]
@@ -121,16 +121,18 @@ const longestScript = 131_072
 /** `isExpected` means that the enclosing action succeeded, so a failed call was an expected result. */
 function callBlock(call: Call, isExpected: boolean): Block {
   const { host = '', kind, status, ms, code: exitCode = 0, signal, message: text, stdout, stderr, job } = call
-  const [whole, line] = [commandText(call), commandLine(call)]
+  const [whole, line] = [recordedCallText(call), commandLine(call)]
   const facts: readonly Text[] = [
-    signal !== undefined ? phrase`terminated by ${signal}` : exitCode !== 0 && own(`exit code ${exitCode}`),
-    ms !== undefined && own(lasted(ms)),
-    job === true && own('as a job'),
+    signal !== undefined
+      ? phrase`terminated by ${signal}`
+      : exitCode !== 0 && ownText(`exit code ${exitCode}`),
+    ms !== undefined && ownText(lasted(ms)),
+    job === true && ownText('as a job'),
   ]
-  const summary = phrase`${label(callLabel(call, isExpected))} ${code(`${host}${kind === 'etcd' ? ': ' : '$ '}${shortened(line, 160)}`)}${aside(...facts)}`
+  const summary = phrase`${label(callLabel(call, isExpected))} ${codePart(`${host}${kind === 'etcd' ? ': ' : '$ '}${truncatedWithCount(line, 160)}`)}${aside(...facts)}`
   const blocks: Blocks = [
     (whole !== line || line.length > 160) && preformatted(whole, longestScript),
-    text !== undefined && message(text),
+    text !== undefined && messageBlock(text),
     ...outputBlocks('stdout', stdout),
     ...outputBlocks('stderr', stderr),
   ]
@@ -144,7 +146,7 @@ function outputBlocks(name: string, output: Output | undefined): Blocks {
   const { head, tail, bytes, sha256, lost = 0, blob } = output
   return [
     note(
-      phrase`${own(name)}, ${own(counted(bytes, 'byte'))}, ${code(`sha256:${sha256}`)}${lost > 0 && own(`; ${counted(lost, 'earlier byte was', 'earlier bytes were')} dropped`)}${blob !== undefined && blobLink(blob)}`,
+      phrase`${ownText(name)}, ${ownText(counted(bytes, 'byte'))}, ${codePart(`sha256:${sha256}`)}${lost > 0 && ownText(`; ${counted(lost, 'earlier byte was', 'earlier bytes were')} dropped`)}${blob !== undefined && blobLink(blob)}`,
     ),
     preformatted(tail === '' ? head : `${head}\n… (omitted) …\n${tail}`),
   ]

@@ -15,11 +15,11 @@ import {
   type Block,
   type Blocks,
   box,
-  code,
+  codePart,
   items,
   label,
-  message,
-  own,
+  messageBlock,
+  ownText,
   paragraph,
   phrase,
   terms,
@@ -36,13 +36,13 @@ import { acceptedAnswers, approversOf, mayLackDecisions } from './people.ts'
 export function summaryBlocks(report: Report): Blocks {
   const { answer, verification } = report
   const { by, reason, runbook, title, workflow, cluster, startedMs, endedMs, outcome, availability } = answer
-  const duration = own(lasted(endedMs - startedMs))
+  const duration = ownText(lasted(endedMs - startedMs))
   return [
-    report.incomplete && box('warn', paragraph([own(incompleteText(report.incomplete)), consequence])),
-    report.recovery && paragraph([own(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
+    report.incomplete && box('warn', paragraph([ownText(incompleteText(report.incomplete)), consequence])),
+    report.recovery && paragraph([ownText(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
     paragraph(
       [
-        phrase`${answer.assurance === 'unknown' ? own('An unknown user') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
+        phrase`${answer.assurance === 'unknown' ? ownText('An unknown user') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
         cluster && phrase` on ${cluster}`,
         answer.lock && phrase` on ${lockLabel(answer.lock)}`,
         phrase` at ${time(startedMs)}. `,
@@ -53,21 +53,21 @@ export function summaryBlocks(report: Report): Blocks {
       'lead',
     ),
     ...acceptedAnswers(report.decisions).map(emergencyBox),
-    answer.message !== '' && box(outcomeLabel(outcome).tone, message(answer.message)),
+    answer.message !== '' && box(outcomeLabel(outcome).tone, messageBlock(answer.message)),
     terms(
       ['Outcome', label(outcomeLabel(outcome))],
-      ['Reason given', reason ?? own('none')],
+      ['Reason given', reason ?? ownText('none')],
       ['Admission', admissionText(answer)],
       ...factsOf(report),
       ['Availability', availability && items(availabilityLines(availability))],
       ['Decisions', decided(report)],
-      ['Run ID', code(workflow)],
+      ['Run ID', codePart(workflow)],
       ['Verification', label(verificationLabel(verification))],
     ),
   ]
 }
 
-const consequence = own(
+const consequence = ownText(
   ' What the run changed or lost is unknown. Its request, decisions and outcome may come from Temporal’s history alone.',
 )
 
@@ -96,9 +96,9 @@ function factsOf(report: Report): readonly (readonly [string, Text])[] {
     return [['Losses', items(answer.lost)]]
   if (recovery === undefined)
     return [
-      ['Losses', items(answer.lost) || own('none recorded')],
+      ['Losses', items(answer.lost) || ownText('none recorded')],
       ['Longest write gap', gapText(answer)],
-      ['Cluster now', incomplete ? own(unknownIfIncomplete) : nowText(cluster)],
+      ['Cluster now', incomplete ? ownText(unknownIfIncomplete) : nowText(cluster)],
     ]
   return [
     ...recoveryFacts(recovery).map(([name, wording]) => [name, wordingIn(wording)] as const),
@@ -107,7 +107,7 @@ function factsOf(report: Report): readonly (readonly [string, Text])[] {
 }
 
 const wordingIn = (wording: Wording): Text =>
-  wording.map((part) => (typeof part === 'string' ? own(part) : part.quoted))
+  wording.map((part) => (typeof part === 'string' ? ownText(part) : part.quoted))
 
 const mostDecisions = 5
 
@@ -126,14 +126,19 @@ function decided(report: Report): Text {
           summary && phrase` “${summary}”`,
           one.value !== undefined && phrase` with the value “${one.value}”`,
           one.comment && phrase`, with the comment “${one.comment}”`,
-          originOf(one),
+          decisionOrigin(one),
         ]),
       ...(more > 0 ? [phrase`${more} more under “Decisions”`] : []),
       ...(refused > 0 ? [phrase`${refused} refused, see “Decisions”`] : []),
-    ]) || own(mayLackDecisions(report) ? unknownIfIncomplete : 'none')
+    ]) || ownText(mayLackDecisions(report) ? unknownIfIncomplete : 'none')
   )
 }
 
 /** Describes when and through which channel a decision arrived, and whether it was signed. */
-export const originOf = ({ atMs, door, identity, signer }: AnswerOfPerson): Text =>
-  aside(time(atMs), phrase`via ${door}`, identity, signer ? phrase`signed by ${signer}` : own('not signed'))
+export const decisionOrigin = ({ atMs, door, identity, signer }: AnswerOfPerson): Text =>
+  aside(
+    time(atMs),
+    phrase`via ${door}`,
+    identity,
+    signer ? phrase`signed by ${signer}` : ownText('not signed'),
+  )

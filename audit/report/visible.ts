@@ -13,7 +13,7 @@ export const visible = (text: string): string =>
     )
 
 /** Works like `visible`, but also joins all lines into one. */
-export const oneLine = (text: string): string => visible(text.replace(/[\t\r\n]+/g, ' '))
+export const visibleLine = (text: string): string => visible(text.replace(/[\t\r\n]+/g, ' '))
 
 /**
  * Control and format characters, line and paragraph separators, lone surrogates, private use, noncharacters, and letters that
@@ -23,7 +23,7 @@ const unseen =
   /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Noncharacter_Code_Point}\u{115f}\u{1160}\u{2800}\u{3164}\u{ffa0}](?<![\n\t])/gu
 
 /** Truncates a string to `most` characters and appends the number of characters omitted. */
-export function shortened(text: string, most: number): string {
+export function truncatedWithCount(text: string, most: number): string {
   if (text.length <= most) return text
   return `${text.slice(0, most).replace(/[\u{d800}-\u{dbff}]$/u, '')} … (${countOf(text.length - most, 'more character')})`
 }

@@ -1,6 +1,6 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { recoveryInShort } from '../../views/recovery.ts'
-import { table } from '../report/document.ts'
+import { htmlTable } from '../report/document.ts'
 import { type Content, html, type Markup } from '../report/markup.ts'
 import { counted, lasted, moment } from '../report/times.ts'
 import { badge, outcomeLabel, outcomes, sealText } from '../report/words.ts'
@@ -26,7 +26,7 @@ export async function listPage({ store, examine }: RunPages, query: Query): Prom
           ${filtered ? 'Change the filter to find other runs.' : 'Nothing has been recorded yet.'}
         </p>`
       : html`<form action="/compare">
-          ${table('Runs, newest first', heads, (await examine(runs)).map(row), 'cards dense')}
+          ${htmlTable('Runs, newest first', heads, (await examine(runs)).map(row), 'cards dense')}
           <p>
             <button>Compare two selected runs</button>
           </p>

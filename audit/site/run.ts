@@ -4,11 +4,11 @@ import { bundleStream } from '../verify/bundle.ts'
 import { describe } from '../report/event-line.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { readReport } from '../report/build.ts'
-import { table } from '../report/document.ts'
+import { htmlTable } from '../report/document.ts'
 import { reportBody } from '../report/html.ts'
 import { type ListedRun, maxEventsVerifiedAtOnce } from '../report/listed.ts'
 import { html } from '../report/markup.ts'
-import { titleOf } from '../report/sections.ts'
+import { reportTitle } from '../report/sections.ts'
 import { counted, moment } from '../report/times.ts'
 import { badge, verificationLabel } from '../report/words.ts'
 import type { RunRow, Store, Verification } from '../record/store.ts'
@@ -31,7 +31,7 @@ export interface RunPages {
 const pageLimits = { steps: 150, calls: 600 }
 
 /** Shows a run's report, with download links. */
-export async function runPage(
+export async function showReport(
   { store, ui, verify }: RunPages,
   { run, events }: RunRow,
   query: Query,
@@ -40,7 +40,7 @@ export async function runPage(
   const verification = verifiesNow ? await verify(run) : undefined
   const report = await readReport(store, run, { verification, limits: pageLimits })
   if (report === undefined) return noSuchRun(run)
-  return page(titleOf(report), [
+  return page(reportTitle(report), [
     html`<nav class="pages" aria-label="This run">
       <a href="${runPath(run, '/events')}">All ${counted(report.counts.events, 'event')}</a>
       ${!verifiesNow && html`<a href="${runPath(run, '?verify=1')}">Verify this run (takes a few seconds)</a>`}
@@ -69,7 +69,7 @@ export async function reportFile({ store, verify }: RunPages, run: string, file:
   return { type: `${type}; charset=utf-8`, body: write(report, Date.now()), saveAs }
 }
 
-export async function bundleFile(store: Store, run: string): Promise<SiteResponse> {
+export async function downloadBundle(store: Store, run: string): Promise<SiteResponse> {
   return { type: 'application/gzip', body: await bundleStream(store, run), saveAs: `${run}.quorate-audit` }
 }
 
@@ -93,7 +93,7 @@ export async function eventsPage(
   const last = events.at(-1)
   return page(`Events of ${last?.workflow ?? run}`, [
     html`<p><a href="${runPath(run)}">Run report</a> · ${badge(verificationLabel(verification))}</p>`,
-    table(
+    htmlTable(
       last === undefined ? 'No more events' : `Events ${events[0]?.seq ?? 0} to ${last.seq}`,
       ['No.', 'Time (UTC)', 'Name', 'Description'],
       events.map(

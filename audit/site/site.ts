@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { UiNamespace } from '../../views/pages/run-page.ts'
-import { messageOf } from '../record/failure.ts'
+import { thrownMessage } from '../record/failure.ts'
 import type { Archive } from '../record/archive.ts'
 import { type RunRow, type Store, StoreError, type RunKind } from '../record/store.ts'
 import type { VerifyOptions } from '../verify/verify.ts'
@@ -13,7 +13,7 @@ import { errorPage, type Frame, framed, recordLinks } from './frame.ts'
 import { listPage } from './list.ts'
 import { isAllowedHost, parseRequest, type SiteRequest } from './request.ts'
 import { send, type SiteResponse, type Page, type SiteFile } from './response.ts'
-import { bundleFile, eventsPage, noSuchRun, reportFile, runPage, type RunPages } from './run.ts'
+import { downloadBundle, eventsPage, noSuchRun, reportFile, showReport, type RunPages } from './run.ts'
 import { recoveriesPage } from './recoveries.ts'
 
 export interface SiteOptions {
@@ -37,14 +37,17 @@ export function createSite(store: Archive, options: SiteOptions = {}): RequestLi
   return listenerOf(options.log, async (request) => {
     const maySee = await viewer?.(request)
     if (viewer && !maySee)
-      return refused(401, 'The request does not identify a user. Access this site through the login proxy.')
+      return errorResponse(
+        401,
+        'The request does not identify a user. Access this site through the login proxy.',
+      )
     if (!isAllowedHost(request.headers.host, names))
-      return refused(
+      return errorResponse(
         421,
         'The audit log is not served under this host name. Use the IP address or localhost.',
       )
     if (request.method !== 'GET' && request.method !== 'HEAD')
-      return refused(405, 'The audit log is read-only.')
+      return errorResponse(405, 'The audit log is read-only.')
     const answer = await readRecordPage(store, options, parseRequest(request), maySee)
     return 'title' in answer ? framed(answer, { ...frame, url: request.url }) : answer
   })
@@ -62,7 +65,7 @@ export function listenerOf(
       await send(response, await answerTo(request))
     } catch (error) {
       // Omit the query string, which may contain a token.
-      log?.(`${request.url?.split('?')[0] ?? ''}: ${messageOf(error)}`)
+      log?.(`${request.url?.split('?')[0] ?? ''}: ${thrownMessage(error)}`)
       if (response.headersSent) response.destroy()
       else await send(response, framed(failurePage(error), frame))
     }
@@ -87,7 +90,7 @@ export async function readRecordPage(
   })
 }
 
-export const refused = (status: number, message: string): SiteFile => {
+export const errorResponse = (status: number, message: string): SiteFile => {
   return { status, type: 'text/plain; charset=utf-8', body: `${message}\n` }
 }
 
@@ -102,9 +105,9 @@ async function pageOf({ path, query }: SiteRequest, pages: RunPages): Promise<Si
   if (section === 'runs' && name !== undefined) {
     const row = await rowOf(store, name)
     if (row === undefined) return noSuchRun(name)
-    if (part === undefined) return runPage(pages, row, query)
+    if (part === undefined) return showReport(pages, row, query)
     if (part === 'events') return eventsPage(pages, row, query)
-    if (part === 'bundle') return bundleFile(store, row.run)
+    if (part === 'bundle') return downloadBundle(store, row.run)
     return (await reportFile(pages, row.run, part)) ?? notFound
   }
   if (name !== undefined) return notFound

@@ -3,7 +3,7 @@ import { dirname } from 'node:path'
 import { flushDirectory } from '../../disk/durable.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
 import { anchorLine, readAnchors, type AnchorTarget } from './anchor-line.ts'
-import { codeOf } from '../record/failure.ts'
+import { storeErrorCode } from '../record/failure.ts'
 
 /**
  * Copies the checkpoints of one audit log to a file, one per line. Ideally the file is on another machine, and this
@@ -42,7 +42,7 @@ const TAIL_BYTES = 64 * 1024
 /** Reads the end of a file. Returns "" when the file does not exist. */
 async function tailOf(path: string): Promise<string> {
   const file = await open(path, 'r').catch((error: unknown) => {
-    if (codeOf(error) !== 'ENOENT') throw error
+    if (storeErrorCode(error) !== 'ENOENT') throw error
   })
   if (file === undefined) return ''
   return closeAfter(file, async () => {

@@ -2,7 +2,7 @@ import type { Archive } from '../record/archive.ts'
 import { anchorFile } from './anchor-file.ts'
 import type { AnchorTarget } from './anchor-line.ts'
 import { anchorSyslog } from './anchor-syslog.ts'
-import { messageOf } from '../record/failure.ts'
+import { thrownMessage } from '../record/failure.ts'
 import { type StoredCheckpoint, StoreError } from '../record/store.ts'
 
 /**
@@ -55,7 +55,7 @@ async function publishTo(target: AnchorTarget, archive: Archive): Promise<readon
     return []
   } catch (error) {
     const retry = 'Quorate will retry at the next checkpoint.'
-    return [`Could not anchor checkpoints at ${target.name}: ${messageOf(error)}. ${retry}`]
+    return [`Could not anchor checkpoints at ${target.name}: ${thrownMessage(error)}. ${retry}`]
   }
 }
 

@@ -3,7 +3,7 @@ import { createGunzip } from 'node:zlib'
 import { orElse } from '../../dsl/util/attempt.ts'
 import type { RawRecord } from '../record/archive.ts'
 import { bundleLine, type BundleLine } from './bundle.ts'
-import { messageOf } from '../record/failure.ts'
+import { thrownMessage } from '../record/failure.ts'
 import { StoreError } from '../record/store.ts'
 import { checkpointRow } from './verify-checkpoints.ts'
 import { countOf } from '../../dsl/util/text.ts'
@@ -89,7 +89,7 @@ async function* textLines(path: string): AsyncGenerator<string> {
     }
   } catch (error) {
     if (error instanceof StoreError) throw error
-    throw bad(path, messageOf(error), error)
+    throw bad(path, thrownMessage(error), error)
   } finally {
     file.destroy()
     plain.destroy()

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { z } from 'zod'
 import { blobsOf } from '../record/columns.ts'
-import { messageOf } from '../record/failure.ts'
+import { thrownMessage } from '../record/failure.ts'
 import { type Store, StoreError } from '../record/store.ts'
 import { flushDirectory } from '../../disk/durable.ts'
 
@@ -20,7 +20,7 @@ export async function writeBundle(store: Store, run: string, path: string): Prom
     flushDirectory(dirname(path))
   } catch (error) {
     if (error instanceof StoreError) throw error
-    throw new StoreError(`Cannot write the bundle ${path}: ${messageOf(error)}.`, { cause: error })
+    throw new StoreError(`Cannot write the bundle ${path}: ${thrownMessage(error)}.`, { cause: error })
   }
 }
 

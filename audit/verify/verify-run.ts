@@ -4,7 +4,7 @@ import { blobsOf, columnsOf } from '../record/columns.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { eventNames } from '../record/events-page.ts'
 import type { Row } from '../record/sql.ts'
-import { unpacked } from '../record/sql-store.ts'
+import { blobContent } from '../record/sql-store.ts'
 import type { Checkpoint, VerificationFinding } from '../record/store.ts'
 import { type Incomplete, missingStepFinder } from './missing-steps.ts'
 import { short } from './verify-checkpoints.ts'
@@ -80,7 +80,7 @@ export async function checkRun(
 }
 
 async function readBlob(record: RawRecord, run: string, digest: string): Promise<Uint8Array | undefined> {
-  for await (const row of record.blobRows(run)) if (row['sha256'] === digest) return unpacked(row)
+  for await (const row of record.blobRows(run)) if (row['sha256'] === digest) return blobContent(row)
   return undefined
 }
 

@@ -4,7 +4,7 @@ import type { RawRecord } from '../record/archive.ts'
 import { sha256 } from '../record/chain.ts'
 import { incompleteText } from './missing-steps.ts'
 import { fingerprint } from './seal-key.ts'
-import { unpacked } from '../record/sql-store.ts'
+import { blobContent } from '../record/sql-store.ts'
 import { activeHold, type Checkpoint, type VerificationFinding, type Verification } from '../record/store.ts'
 import { checkAnchors, type FindingLists } from './verify-anchors.ts'
 import { createCheckpointReader, type KnownCheckpoint } from './verify-checkpoints.ts'
@@ -109,7 +109,7 @@ async function checkBlobs(record: RawRecord): Promise<BlobChecks> {
   for await (const row of record.blobRows()) {
     const { gzip } = row
     const digest = String(row['sha256'])
-    const content = gzip === 0 || gzip === 1 ? unpacked(row) : undefined
+    const content = gzip === 0 || gzip === 1 ? blobContent(row) : undefined
     // Reject a digest that appears twice in a bundle, because another reader might use the other copy.
     valid.set(digest, content !== undefined && sha256(content) === digest && !valid.has(digest))
   }

@@ -2,10 +2,10 @@ import { DatabaseSync, enhance } from '@photostructure/sqlite'
 import { orElse } from '../../dsl/util/attempt.ts'
 
 /** A connection to the chat gateways' SQLite database. */
-export type ChatDatabase = ReturnType<typeof connect>
+export type ChatDatabase = ReturnType<typeof openDatabase>
 
 /** Opens a connection that waits up to 10 s if another process is writing. */
-export const connect = (path: string) => enhance(new DatabaseSync(path, { timeout: 10_000 }))
+export const openDatabase = (path: string) => enhance(new DatabaseSync(path, { timeout: 10_000 }))
 
 /**
  * Checkpoints the write-ahead log and closes the connection. If the checkpoint fails, the log remains and the next
@@ -30,7 +30,7 @@ export const texts = (
 
 /** Parses stored JSON without validation: only Quorate writes it, and the schema version determines its format. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows which type the column holds
-export function parseStored<Stored>(json: string): Stored {
+export function parseRow<Stored>(json: string): Stored {
   const value: Stored = JSON.parse(json)
   return value
 }

@@ -6,7 +6,7 @@ import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { Draft, RunRequest } from './collections.ts'
 import { brokenText, type Gateway } from './gateway-parts.ts'
 import type { ChatCommand } from '../message/grammar.ts'
-import { answerInThread, fieldsOf, inputMessage, missingInputs } from './inputs.ts'
+import { answerInThread, formFields, inputMessage, missingInputs } from './inputs.ts'
 import { clustersOf, offerPlan, startAndFollow } from './offer.ts'
 import { type ChatPlace, type FormValues, isSamePlace } from './platform.ts'
 
@@ -64,7 +64,7 @@ async function askForInputs(
   const inventory = await files.inventory()
   if (platform.showForm !== undefined) {
     drafts.put(event.id, { ...request, asked: '' }, untilMs)
-    const fields = fieldsOf(program, request.inputs, inventory)
+    const fields = formFields(program, request.inputs, inventory)
     if (await platform.showForm(event, { draft: event.id, title: program.title, fields })) return
   }
   const [asked = ''] = missing

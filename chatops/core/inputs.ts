@@ -7,11 +7,9 @@ import type { Message } from '../message/message.ts'
 import type { GatewayFiles } from './gateway-parts.ts'
 import type { Field } from './platform.ts'
 import { type Line, linesOf, text, title } from '../../views/run/lines.ts'
+import { isRequired } from '../../dsl/program/input-spec.ts'
 
 type Inventory = Awaited<ReturnType<GatewayFiles['inventory']>>
-
-export const isRequired = ({ required, default: preset }: InputSpec): boolean =>
-  required && preset === undefined
 
 /** Returns the missing required inputs, in the order that the runbook declares them. */
 export const missingInputs = ({ inputs }: Program, given: Inputs): readonly string[] =>
@@ -20,7 +18,7 @@ export const missingInputs = ({ inputs }: Program, given: Inputs): readonly stri
   )
 
 /** Converts a runbook's inputs to form fields, prefilled with the given values and the defaults. */
-export const fieldsOf = (program: Program, given: Inputs, inventory: Inventory): readonly Field[] =>
+export const formFields = (program: Program, given: Inputs, inventory: Inventory): readonly Field[] =>
   Object.entries(program.inputs).map(([name, spec]) => ({
     name,
     hint: [spec.description, ...selectionHint(spec, inventory)].filter(Boolean).join(' · '),

@@ -9,7 +9,6 @@ import { type Caller, checkAllowed, readPermissions, reply, type Exchange } from
 import { findAllowedRun } from './decide.ts'
 import { brokenText } from './gateway-parts.ts'
 import { usages } from '../message/grammar.ts'
-import { isRequired } from './inputs.ts'
 import type { Message } from '../message/message.ts'
 import { startAndFollow } from './offer.ts'
 import { pagesOf } from '../message/message.ts'
@@ -19,6 +18,7 @@ import { detailsMessage } from '../message/question-message.ts'
 import { own } from '../../dsl/util/json.ts'
 import { listedState } from '../../views/run/headline.ts'
 import { systemOf } from '../../dsl/systems.ts'
+import { isRequired } from '../../dsl/program/input-spec.ts'
 
 const MOST_RUNS = 15
 

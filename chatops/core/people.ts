@@ -1,5 +1,5 @@
 import { createHash, randomInt } from 'node:crypto'
-import { type ChatDatabase, parseStored, texts } from './database.ts'
+import { type ChatDatabase, parseRow, texts } from './database.ts'
 import type { ChatPlace } from './platform.ts'
 
 export interface Enrolment {
@@ -79,7 +79,7 @@ export function openPeople(database: ChatDatabase) {
     /** Newest first. */
     attempts: (most: number): readonly RefusedAttempt[] =>
       texts(database, 'select json from attempts order by rowid desc limit ?', most).map(
-        parseStored<RefusedAttempt>,
+        parseRow<RefusedAttempt>,
       ),
   }
 }

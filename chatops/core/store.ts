@@ -3,7 +3,7 @@
 import { closeSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Collections } from './collections.ts'
-import { type ChatDatabase, connect, disconnect, parseStored, texts } from './database.ts'
+import { type ChatDatabase, openDatabase, disconnect, parseRow, texts } from './database.ts'
 import { openPeople, peopleSchema } from './people.ts'
 import type { ChatEvent } from './platform.ts'
 import { makeDirectory } from '../../disk/durable.ts'
@@ -21,7 +21,7 @@ export type ChatStore = ReturnType<typeof openChatStore>
 export function openChatStore(path: string) {
   makeDirectory(dirname(path), 0o700)
   closeSync(openSync(path, 'a', 0o600))
-  const database = connect(path)
+  const database = openDatabase(path)
   try {
     prepare(database, path)
   } catch (error) {
@@ -105,7 +105,7 @@ function openPlatformStore(database: ChatDatabase, platform: string) {
     /** Returns the unhandled events, oldest first. */
     open(): readonly ChatEvent[] {
       const sql = 'select json from heard where platform = ? and done = 0 order by at, rowid'
-      return select(sql).map(parseStored<ChatEvent>)
+      return select(sql).map(parseRow<ChatEvent>)
     },
     done: (id: string) => void run('update heard set done = 1 where platform = ? and id = ?', id),
     /** Returns the message posted with a key, or `begun` if a post was attempted and its result is unknown. */
@@ -141,14 +141,14 @@ function openCollection<Value>(database: ChatDatabase, platform: string, kind: s
     },
     get(key: string): Value | undefined {
       const [json] = texts(database, `select json ${unexpired} and key = ?`, platform, kind, Date.now(), key)
-      return json === undefined ? undefined : parseStored<Value>(json)
+      return json === undefined ? undefined : parseRow<Value>(json)
     },
     /** Oldest first. */
     all: (): readonly { readonly key: string; readonly value: Value }[] =>
       database
         .prepare(`select key, json ${unexpired} order by rowid`)
         .all(platform, kind, Date.now())
-        .map(({ key, json }: { key: string; json: string }) => ({ key, value: parseStored<Value>(json) })),
+        .map(({ key, json }: { key: string; json: string }) => ({ key, value: parseRow<Value>(json) })),
     drop(key: string): void {
       database
         .prepare('delete from kept where platform = ? and kind = ? and key = ?')

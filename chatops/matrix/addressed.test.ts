@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { inert } from '../message/message.ts'
-import { readText } from './addressed.ts'
-import { whyForeign } from './trust.ts'
+import { messageText } from './addressed.ts'
+import { whyAccountRefused } from './trust.ts'
 
 const self = { id: '@quorate:example.org', name: 'Quorate (prod)' }
 const pill = '<a href="https://matrix.to/#/@quorate:example.org">the bot</a>'
@@ -35,7 +35,7 @@ test.each([
       'm.mentions': mentions,
       'quorate.choices': [],
     }
-    const { text, addressed } = readText(self, message, reply)
+    const { text, addressed } = messageText(self, message, reply)
     expect(addressed ? text : undefined).toBe(expected)
   },
 )
@@ -56,5 +56,5 @@ test.each([
   ['@ada:example.org.evil', false],
   ['@example.org:evil', false],
 ])('%s is accepted: %j', (account, accepted) => {
-  expect(whyForeign(account, self.id, ['partner.example']) === undefined).toBe(accepted)
+  expect(whyAccountRefused(account, self.id, ['partner.example']) === undefined).toBe(accepted)
 })

@@ -14,7 +14,7 @@ export interface MatrixIdentity {
  * if it starts with a mention: a pill (Matrix's mention link), the bot's ID, the bot's name after "@" or before ":" or
  * ",", or `!quorate`.
  */
-export function readText(
+export function messageText(
   self: MatrixIdentity,
   message: MessageText,
   isReply: boolean,

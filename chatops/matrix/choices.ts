@@ -14,7 +14,7 @@ export const signs: Readonly<Record<ChoiceWord, string>> = {
 }
 
 /** Returns the choice that a reaction represents, ignoring skin tone and emoji style. */
-export const wordOf = (sign: string): ChoiceWord | undefined =>
+export const reactionChoice = (sign: string): ChoiceWord | undefined =>
   choiceWords.find((word) => plain(signs[word]) === plain(sign))
 
 const plain = (sign: string): string => sign.replace(/\uFE0E|\uFE0F|\p{Emoji_Modifier}/gu, '')

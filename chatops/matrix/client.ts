@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { eventSchema, type MatrixEvent } from './events.ts'
-import { ask, type MatrixLogin, path, type Request, unlessRefused } from './http.ts'
+import { ask, type MatrixLogin, path, type Request, orUndefinedIfRefused } from './http.ts'
 
 export type Sync = ReturnType<typeof syncOf>
 
@@ -132,7 +132,7 @@ export class MatrixClient {
 }
 
 const unlessMissing = <Answer>(request: Promise<Answer>): Promise<Answer | undefined> =>
-  unlessRefused(request, 'M_NOT_FOUND')
+  orUndefinedIfRefused(request, 'M_NOT_FOUND')
 
 /** Extra time beyond `waitMs` to allow for a busy server. */
 const ANSWER_WITHIN_MS = 30_000

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { plainMessage } from '../message/message.ts'
 import { Misconfigured } from '../core/platform.ts'
 import type { MatrixClient } from './client.ts'
-import { render } from './render.ts'
+import { renderForMatrix } from './render.ts'
 
 /**
  * Detects encrypted rooms, which the bot cannot read. The bot ignores these rooms and posts an explanation once per
@@ -33,7 +33,7 @@ export function watchEncryption(client: MatrixClient) {
     async explainIfOn(room: string): Promise<void> {
       if (!(await isOn(room))) return
       const message = plainMessage(`This room is encrypted, so I cannot read its messages: ${ADVICE}`)
-      await client.send(room, 'm.room.message', `quorate-encrypted-${start}`, render(message))
+      await client.send(room, 'm.room.message', `quorate-encrypted-${start}`, renderForMatrix(message))
     },
   }
 }

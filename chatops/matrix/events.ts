@@ -59,6 +59,6 @@ export const latest = ({ content, unsigned }: MatrixEvent): MessageText =>
   unsigned?.['m.relations']?.['m.replace']?.content['m.new_content'] ?? content
 
 /** Returns the ID of an event's thread. */
-export const threadOf = ({
+export const matrixThread = ({
   'm.relates_to': { rel_type: kind, event_id: id },
 }: EventContent): string | undefined => (kind === 'm.thread' ? id : undefined)

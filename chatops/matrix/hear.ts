@@ -1,12 +1,12 @@
 import type { createCache } from '../core/cache.ts'
 import { type ChatEvent, refusalReasons, refusedFor } from '../core/platform.ts'
 import { isAnswerWord } from '../message/grammar.ts'
-import { isMentioned, readText, type MatrixIdentity } from './addressed.ts'
-import { wordOf } from './choices.ts'
+import { isMentioned, messageText, type MatrixIdentity } from './addressed.ts'
+import { reactionChoice } from './choices.ts'
 import type { MatrixClient } from './client.ts'
-import { latest, type MatrixEvent, threadOf } from './events.ts'
-import { unlessRefused } from './http.ts'
-import { whyForeign } from './trust.ts'
+import { latest, type MatrixEvent, matrixThread } from './events.ts'
+import { orUndefinedIfRefused } from './http.ts'
+import { whyAccountRefused } from './trust.ts'
 
 /** The context in which an event is interpreted. */
 export interface MatrixContext {
@@ -23,10 +23,13 @@ export type RoomContext = MatrixContext & { readonly room: string }
 
 /** Returns an event as originally sent. The server denies access to events from before the bot joined. */
 const findEvent = ({ client, cache, room }: RoomContext, id: string) =>
-  cache(id, () => unlessRefused(client.event(room, id)))
+  cache(id, () => orUndefinedIfRefused(client.event(room, id)))
 
 /** Converts a Matrix event to a `ChatEvent`. Returns undefined if it is not meant for the bot. Throws like `ask`. */
-export async function readEvent(context: RoomContext, event: MatrixEvent): Promise<ChatEvent | undefined> {
+export async function readMatrixEvent(
+  context: RoomContext,
+  event: MatrixEvent,
+): Promise<ChatEvent | undefined> {
   if (event.sender === context.self.id) return undefined
   if (event.type === 'm.reaction') return choiceIn(context, event)
   return event.type === 'm.room.message' ? textIn(context, event) : undefined
@@ -37,7 +40,7 @@ async function textIn(context: RoomContext, event: MatrixEvent): Promise<ChatEve
   const isEdit = relation.rel_type === 'm.replace'
   const message = isEdit ? edited : event.content
   if (message?.msgtype !== 'm.text') return undefined
-  const { text, addressed } = readText(context.self, message, relation['m.in_reply_to'] !== undefined)
+  const { text, addressed } = messageText(context.self, message, relation['m.in_reply_to'] !== undefined)
   if (!addressed && isEdit) return undefined
   const original = isEdit ? await findEvent(context, relation.event_id ?? '') : event
   const thread = original && (await threadFor(context, original))
@@ -61,7 +64,7 @@ export async function readDirectMessage(
   if (sender === context.self.id || type !== 'm.room.message' || content.msgtype !== 'm.text')
     return undefined
   if (content['m.relates_to'].rel_type === 'm.replace') return undefined
-  const { text } = readText(context.self, content, content['m.relates_to']['m.in_reply_to'] !== undefined)
+  const { text } = messageText(context.self, content, content['m.relates_to']['m.in_reply_to'] !== undefined)
   const why = await whyRefused(context, sender)
   const common = commonFields(context, undefined, event)
   return refusedFor(why, { kind: 'text', ...common, text, addressed: true, direct: true })
@@ -69,16 +72,16 @@ export async function readDirectMessage(
 
 async function choiceIn(context: RoomContext, event: MatrixEvent): Promise<ChatEvent | undefined> {
   const { key = '', event_id: message = '' } = event.content['m.relates_to']
-  const word = wordOf(key)
+  const word = reactionChoice(key)
   if (word === undefined) return undefined
   // Bypass the cache, because an edit may have changed the choices.
-  const target = await unlessRefused(context.client.event(context.room, message))
+  const target = await orUndefinedIfRefused(context.client.event(context.room, message))
   if (target?.sender !== context.self.id) return undefined
   // Invalid or late choices also get a reply. Any other reaction is just conversation.
   const isMeant =
     latest(target)['quorate.choices'].length > 0 || target.content['quorate.choices'].includes(word)
   if (!isMeant) return undefined
-  const common = commonFields(context, threadOf(target.content), event)
+  const common = commonFields(context, matrixThread(target.content), event)
   const why = await whyRefused(context, event.sender)
   return refusedFor(why, { kind: 'choice', ...common, message, word })
 }
@@ -92,23 +95,23 @@ const commonFields = ({ room }: RoomContext, thread: string | undefined, event: 
 
 /** Returns an event's thread. A reply to a bot message is treated as part of that message's thread. */
 async function threadFor(context: RoomContext, { content }: MatrixEvent): Promise<string | undefined> {
-  const thread = threadOf(content)
+  const thread = matrixThread(content)
   const repliedTo = content['m.relates_to']['m.in_reply_to']?.event_id
   if (thread !== undefined || repliedTo === undefined) return thread
   const original = await findEvent(context, repliedTo)
   if (original?.sender !== context.self.id) return undefined
-  return threadOf(original.content) ?? repliedTo
+  return matrixThread(original.content) ?? repliedTo
 }
 
 /** Returns whether the thread's first message was sent by the bot or addressed to it. */
 async function isOwnThread(context: RoomContext, thread: string): Promise<boolean> {
   const { self } = context
   const first = await findEvent(context, thread)
-  return first !== undefined && (first.sender === self.id || readText(self, first.content, true).addressed)
+  return first !== undefined && (first.sender === self.id || messageText(self, first.content, true).addressed)
 }
 
 async function whyRefused({ client, self, trust, room }: RoomContext, userId: string) {
-  const foreign = whyForeign(userId, self.id, trust)
+  const foreign = whyAccountRefused(userId, self.id, trust)
   if (foreign !== undefined) return foreign
   const member = await client.state(room, 'm.room.member', userId)
   return member?.['kind'] === 'guest' ? refusalReasons.guest : undefined

@@ -32,7 +32,10 @@ export class MatrixRefusal extends Misconfigured {
 }
 
 /** Returns undefined if the server refuses the request. If `code` is given, other refusals are still thrown. */
-export const unlessRefused = <Answer>(request: Promise<Answer>, code?: string): Promise<Answer | undefined> =>
+export const orUndefinedIfRefused = <Answer>(
+  request: Promise<Answer>,
+  code?: string,
+): Promise<Answer | undefined> =>
   request.catch((error: unknown) => {
     if (error instanceof MatrixRefusal && (code === undefined || error.code === code)) return undefined
     throw error

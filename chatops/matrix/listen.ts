@@ -4,9 +4,9 @@ import { retryWhileUnavailable } from '../core/retry.ts'
 import type { MatrixClient, RoomEvents, Sync } from './client.ts'
 import type { Encryption } from './encryption.ts'
 import type { MatrixEvent } from './events.ts'
-import { type MatrixContext, readDirectMessage, readEvent, type RoomContext } from './hear.ts'
-import { unlessRefused } from './http.ts'
-import { whyForeign } from './trust.ts'
+import { type MatrixContext, readDirectMessage, readMatrixEvent, type RoomContext } from './hear.ts'
+import { orUndefinedIfRefused } from './http.ts'
+import { whyAccountRefused } from './trust.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import type { MatrixSettings } from './settings.ts'
 
@@ -18,7 +18,7 @@ export interface MatrixListenOptions {
 }
 
 /** See `Platform.listen`. */
-export async function listen(
+export async function listenToMatrix(
   options: MatrixListenOptions,
   handlers: PlatformHandlers,
   since: string | undefined,
@@ -86,7 +86,7 @@ async function acceptInvitation(
   { room, by }: Sync['invited'][number],
   signal: AbortSignal,
 ): Promise<void> {
-  if (whyForeign(by, self.id, trust) !== undefined) return
+  if (whyAccountRefused(by, self.id, trust) !== undefined) return
   try {
     await retryWhileUnavailable({ signal, log }, async () => {
       await client.join(room)
@@ -106,8 +106,9 @@ async function heardInAll(context: Listening, sync: Sync, since: string): Promis
     all.push(...(await heardIn({ ...context, room: news.room }, encryption, events)))
   }
   for (const { room, events } of sync.rooms.filter((news) => !rooms.includes(news.room))) {
-    if ((await unlessRefused(client.memberCount(room))) !== 2) continue
-    for (const event of events) all.push(await unlessRefused(readDirectMessage({ ...context, room }, event)))
+    if ((await orUndefinedIfRefused(client.memberCount(room))) !== 2) continue
+    for (const event of events)
+      all.push(await orUndefinedIfRefused(readDirectMessage({ ...context, room }, event)))
   }
   return all.filter((heard) => heard !== undefined)
 }
@@ -131,7 +132,7 @@ async function heardIn(context: RoomContext, encryption: Encryption, events: rea
     if (await encryption.isOn(room)) continue
     // Ignore events from before the bot joined.
     if (isOwnJoin(event, context)) heard = []
-    heard.push(await readEvent(context, event))
+    heard.push(await readMatrixEvent(context, event))
   }
   return heard
 }

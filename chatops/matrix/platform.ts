@@ -2,9 +2,9 @@ import { createHash, randomUUID } from 'node:crypto'
 import type { ChatPlace, Platform } from '../core/platform.ts'
 import { MatrixClient } from './client.ts'
 import { watchEncryption } from './encryption.ts'
-import { listen } from './listen.ts'
+import { listenToMatrix } from './listen.ts'
 import { planReactions } from './reactions.ts'
-import { render } from './render.ts'
+import { renderForMatrix } from './render.ts'
 import type { MatrixSettings } from './settings.ts'
 
 /** Creates the Matrix adapter. */
@@ -25,13 +25,13 @@ export function matrixPlatform(
     choiceChanges: async ({ room }, id, choices) =>
       planReactions(client, { self: await self(), room, id }, choices),
     listen: (handlers, since, signal) =>
-      listen({ settings, client, encryption, log }, handlers, since, signal),
+      listenToMatrix({ settings, client, encryption, log }, handlers, since, signal),
     async post({ key, place, message, again }) {
       const { room, thread } = place
       await encryption.assertOff(room)
       const before = again ? await findPosted(client, await self(), place, key) : undefined
       const content = {
-        ...render(message),
+        ...renderForMatrix(message),
         'quorate.key': key,
         ...(thread !== undefined && { 'm.relates_to': inThread(thread) }),
       }
@@ -39,7 +39,7 @@ export function matrixPlatform(
     },
     async edit({ room }, id, message) {
       await encryption.assertOff(room)
-      const content = render(message)
+      const content = renderForMatrix(message)
       await client.send(room, 'm.room.message', randomUUID(), {
         // An edit does not notify anyone.
         msgtype: 'm.notice',

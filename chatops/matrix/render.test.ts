@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals'
-import { render } from './render.ts'
+import { renderForMatrix } from './render.ts'
 
 test.each(['@a', '&', '"', '字', '😀', 'a.bc ', 'x\n'])('a long text of %j fits an event', (text) => {
   const lines = Array.from({ length: 500 }, () => ({ kind: 'text', spans: [text.repeat(500)] }) as const)
   const short = Array.from({ length: 20_000 }, () => ({ kind: 'item', spans: [text] }) as const)
   for (const message of [{ lines }, { lines: short }]) {
-    const content = render(message)
+    const content = renderForMatrix(message)
     // An edit contains the start of the text twice.
     const bytes = Buffer.byteLength(JSON.stringify([content, content.body.slice(0, 1000)]))
     expect(bytes).toBeLessThan(64_000)
@@ -14,7 +14,7 @@ test.each(['@a', '&', '"', '字', '😀', 'a.bc ', 'x\n'])('a long text of %j fi
 })
 
 test('blocks keep their columns, links their URL, and choices have a sign', () => {
-  const { body, formatted_body: html } = render({
+  const { body, formatted_body: html } = renderForMatrix({
     lines: [
       { kind: 'title', spans: ['Moved'] },
       { kind: 'block', spans: ['NAME    HOST'] },

@@ -7,7 +7,7 @@ import { type Line, type Span, spanText, text } from '../../views/run/lines.ts'
  * notifications, so a message with mentions is sent as `m.text`. A message that is too long for one event is truncated
  * with "…".
  */
-export function render({ lines, choices = [], mention = [] }: Message) {
+export function renderForMatrix({ lines, choices = [], mention = [] }: Message) {
   const labels = choices.map(({ word, label }) => `${signs[word]} ${label}`).join('   ')
   const fitting = cutLines(lines, MOST_CHARACTERS, sizeOf)
   const rows = [...fitting, ...(labels === '' ? [] : [text(labels)])].map((line) => ({

@@ -2,7 +2,11 @@
  * Returns the reason why an account is refused. Returns undefined if the account is on the bot's homeserver or a
  * trusted homeserver. The homeserver matters because it can impersonate any of its accounts.
  */
-export function whyForeign(userId: string, ownId: string, trusted: readonly string[]): string | undefined {
+export function whyAccountRefused(
+  userId: string,
+  ownId: string,
+  trusted: readonly string[],
+): string | undefined {
   const server = serverOf(userId)
   const known = [serverOf(ownId), ...trusted].map((name) => name.toLowerCase())
   return known.includes(server.toLowerCase())

@@ -28,14 +28,14 @@ export function openApi(token: string, apiUrl: string, log: Log): Api {
 const ANSWER_TIMEOUT_MS = 15_000
 
 /** Slack's error code, such as `not_in_channel`. */
-export const errorCodeOf = (error: unknown): string | undefined =>
+export const slackErrorCode = (error: unknown): string | undefined =>
   error instanceof webApi.WebAPIPlatformError ? error.data.error : undefined
 
 function errorOf(error: unknown): Unavailable | Misconfigured {
   if (error instanceof Unavailable || error instanceof Misconfigured) return error
   if (error instanceof webApi.WebAPIRateLimitedError)
     return new Unavailable('Slack is rate limiting requests.', { retryAfterMs: error.retryAfter * 1000 })
-  const code = errorCodeOf(error)
+  const code = slackErrorCode(error)
   if (code === undefined)
     return new Unavailable(`Slack is not responding (${withoutTokens(messageOf(error))}).`)
   if (temporary.has(code)) return new Unavailable(`Slack is temporarily unavailable (${code}).`)

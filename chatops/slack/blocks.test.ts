@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals'
 import { called, messageBlocks, readBlocks } from '../../test/chat/slack-blocks.ts'
 import { choiceWords, type Message } from '../message/message.ts'
-import { render } from './blocks.ts'
+import { renderForSlack } from './blocks.ts'
 
 test('renders all kinds of lines and spans', () => {
-  const { blocks, text } = render({
+  const { blocks, text } = renderForSlack({
     lines: [
       { kind: 'title', spans: ['Move ', { kind: 'code', text: 'etcd-2' }] },
       {
@@ -52,7 +52,9 @@ describe('hostile text', () => {
     '<!channel> <@U1> <http://x.example|click> *bold* :smile: @here https://evil.example \u202Egpj'
 
   test.each(['text', 'title', 'item', 'block'] as const)('stays text in a %s', (kind) => {
-    const { blocks, text } = render({ lines: [{ kind, spans: [hostile, { kind: 'code', text: hostile }] }] })
+    const { blocks, text } = renderForSlack({
+      lines: [{ kind, spans: [hostile, { kind: 'code', text: hostile }] }],
+    })
     const checked = messageBlocks.parse(blocks)
     expect(called(checked, text, true)).toEqual([])
     expect(readBlocks(checked)).toContain('<!channel> <@U1> <http://x.example|click> *bold* :smile:')
@@ -95,7 +97,7 @@ describe('a message that exceeds the limits', () => {
       choices: choiceWords.map((word) => ({ word, label: 'l'.repeat(100) })),
       mention: Array.from({ length: 100 }, (_, at) => `T0TEAM/U${at}`),
     }
-    const { blocks, text } = render(all)
+    const { blocks, text } = renderForSlack(all)
     expect(JSON.stringify(blocks).length).toBeLessThan(13_000)
     expect(readBlocks(messageBlocks.parse(blocks))).toMatch(/…(\n(@U\d+ )+)$/)
     expect(text.length).toBeLessThanOrEqual(10_000)
@@ -104,5 +106,7 @@ describe('a message that exceeds the limits', () => {
 
 test('an empty message is valid', () => {
   for (const spans of [[], [''], ['\u0000']])
-    expect(messageBlocks.safeParse(render({ lines: [{ kind: 'text', spans }] }).blocks).success).toBe(true)
+    expect(messageBlocks.safeParse(renderForSlack({ lines: [{ kind: 'text', spans }] }).blocks).success).toBe(
+      true,
+    )
 })

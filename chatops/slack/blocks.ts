@@ -21,7 +21,10 @@ type Part = types.RichTextBlockElement
  * text element and about 13,000 for all blocks together. The last limit is undocumented:
  * https://github.com/slackapi/bolt-js/issues/2509.
  */
-export function render(message: Message): { readonly text: string; readonly blocks: types.KnownBlock[] } {
+export function renderForSlack(message: Message): {
+  readonly text: string
+  readonly blocks: types.KnownBlock[]
+} {
   const text = shortened(inert(plainText(message)), NOTIFICATION_CHARACTERS).replace(
     /[&<>]/g,
     (character) => escapes[character] ?? character,
@@ -37,7 +40,7 @@ const MOST_MENTIONS = 20
 const MOST_BUTTONS = 25
 
 function richText({ lines, mention = [] }: Message): RichText[] {
-  const parts = grouped(fitting(lines)).map(part)
+  const parts = grouped(withinSlackLimits(lines)).map(part)
   const users = mention
     .slice(0, MOST_MENTIONS)
     .map((account): types.RichTextElement => ({ type: 'user', user_id: userOf(account) }))
@@ -96,7 +99,7 @@ function element(span: Span, line: Line['kind']): Element {
 }
 
 /** Removes control characters and empty spans, and truncates the lines to fit Slack's limits. */
-function fitting(lines: readonly Line[]): readonly Line[] {
+function withinSlackLimits(lines: readonly Line[]): readonly Line[] {
   const clean = lines.map(({ kind, spans }) => ({
     kind,
     spans: spans

@@ -4,7 +4,7 @@ import type { ChatEvent, PlatformHandlers } from '../core/platform.ts'
 import { formId, readSubmittedForm } from './form.ts'
 import { type Log, quietLogger } from './log.ts'
 import { readClick, readSlashCommand } from './interactions.ts'
-import { messageSchema, readEvent, type SlackContext, type SlackMessage } from './hear.ts'
+import { messageSchema, readSlackEvent, type SlackContext, type SlackMessage } from './hear.ts'
 
 export interface EventOptions {
   readonly receiver: Receiver
@@ -38,7 +38,7 @@ export function createApp({ receiver, context, handlers, botToken, apiUrl, log }
   })
   app.event(/^(app_mention|message)$/, async ({ event }) => {
     const { channel, message } = messageIn(event)
-    await hear(await readEvent(context, channel, message))
+    await hear(await readSlackEvent(context, channel, message))
   })
   app.command(/^\//, async ({ body, ack }) => {
     const heard = await readSlashCommand(context, body)

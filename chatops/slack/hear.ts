@@ -36,13 +36,13 @@ export interface SlackContext {
  * Converts a message. Returns undefined if the message is not meant for the bot. The id is the same whether the message
  * arrives as a mention, a message event, a retry or a history entry. An edit gets its own id and is always rejected.
  */
-export async function readEvent(
+export async function readSlackEvent(
   context: SlackContext,
   channel: string,
   message: SlackMessage,
 ): Promise<ChatEvent | undefined> {
   const { user, ts, edited, text } = message
-  const thread = threadOf(message)
+  const thread = slackThread(message)
   if (user === undefined || user === context.self.user || message.bot_id !== undefined) return undefined
   if (!writtenByPeople.has(message.subtype ?? 'none')) return undefined
   if ((edited?.ts ?? ts) <= (context.after[channel] ?? '')) return undefined
@@ -70,7 +70,7 @@ export async function readEvent(
 }
 
 /** Returns the thread of a reply. The first message of a thread is treated as a channel message. */
-export const threadOf = ({
+export const slackThread = ({
   ts,
   thread_ts: thread,
 }: Pick<SlackMessage, 'ts' | 'thread_ts'>): string | undefined => (thread === ts ? undefined : thread)

@@ -4,7 +4,7 @@ import { createCache } from '../core/cache.ts'
 import type { ChatPlace, ChatEvent } from '../core/platform.ts'
 import type { SlackIdentity } from './account.ts'
 import type { Api } from './api.ts'
-import { type SlackContext, readEvent, mentions, messageSchema, type SlackMessage } from './hear.ts'
+import { type SlackContext, readSlackEvent, mentions, messageSchema, type SlackMessage } from './hear.ts'
 
 const cursorSchema = z.record(
   z.string(),
@@ -47,7 +47,7 @@ export async function readMissed(
     if (from === undefined) continue
     const roots = [latest, ...older].flat()
     for (const message of [...roots, ...(await readReplies(api, context.self, channel, roots, from))]) {
-      const heard = message.ts > from ? await readEvent(context, channel, message) : undefined
+      const heard = message.ts > from ? await readSlackEvent(context, channel, message) : undefined
       if (heard !== undefined) found.push(heard)
     }
   }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { type ChoiceWord, choiceWords } from '../message/message.ts'
 import { type ChatEvent, refusedFor } from '../core/platform.ts'
-import { type SlackContext, msOf, readable, threadOf, whyRefused } from './hear.ts'
+import { type SlackContext, msOf, readable, slackThread, whyRefused } from './hear.ts'
 
 /** https://docs.slack.dev/interactivity/implementing-slash-commands */
 const commandSchema = z.object({
@@ -38,7 +38,7 @@ export async function readClick(context: SlackContext, body: unknown): Promise<C
   const { channel, message, user, trigger_id: id, actions } = click.data
   const [{ value, action_ts: at }] = actions
   if (message.bot_id !== context.self.bot || !isChoice(value)) return undefined
-  const thread = threadOf(message)
+  const thread = slackThread(message)
   const place = { room: channel.id, ...(thread !== undefined && { thread }) }
   const person = await context.person(user.id)
   const common = { id, place, by: { id: person.id }, atMs: msOf(at) }

@@ -23,7 +23,7 @@ export interface SlackListenOptions {
  * history for messages that Slack could not deliver. Only history reads advance the cursor, so a message that was
  * delivered but not stored is picked up again.
  */
-export async function listen(
+export async function listenToSlack(
   { settings, api, log, self: findSelf }: SlackListenOptions,
   handlers: PlatformHandlers,
   since: string | undefined,

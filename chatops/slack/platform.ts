@@ -1,11 +1,11 @@
 import type { Message } from '../message/message.ts'
 import { type Platform, Unavailable } from '../core/platform.ts'
 import { type SlackIdentity, findSelf } from './account.ts'
-import { errorCodeOf, openApi } from './api.ts'
-import { render } from './blocks.ts'
+import { slackErrorCode, openApi } from './api.ts'
+import { renderForSlack } from './blocks.ts'
 import { modal } from './form.ts'
 import { findPosted, metadataOf } from './history.ts'
-import { listen } from './listen.ts'
+import { listenToSlack } from './listen.ts'
 import { type Log, safeLog } from './log.ts'
 import type { SlackSettings } from './settings.ts'
 
@@ -21,7 +21,7 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
     // https://docs.slack.dev/apis/web-api/rate-limits
     rate: { burst: 5, everyMs: 1_200 },
     rooms: () => Promise.resolve(settings.channels),
-    listen: (handlers, since, signal) => listen({ settings, api, log, self }, handlers, since, signal),
+    listen: (handlers, since, signal) => listenToSlack({ settings, api, log, self }, handlers, since, signal),
     async post({ key, place, message, again }) {
       const before = again ? await findPosted(api, await self(), place, key) : undefined
       if (before !== undefined) return before
@@ -49,7 +49,7 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
       return api(({ views }) =>
         views.open({ trigger_id: heard.id, view }).then(
           () => true,
-          (error: unknown) => (expired.has(errorCodeOf(error) ?? '') ? false : Promise.reject(error)),
+          (error: unknown) => (expired.has(slackErrorCode(error) ?? '') ? false : Promise.reject(error)),
         ),
       )
     },
@@ -57,7 +57,11 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
 }
 
 /** Disables link and mention parsing in both the blocks and the notification text. */
-const contentOf = (message: Message) => ({ ...render(message), parse: 'none' as const, link_names: false })
+const contentOf = (message: Message) => ({
+  ...renderForSlack(message),
+  parse: 'none' as const,
+  link_names: false,
+})
 
 /** https://docs.slack.dev/reference/methods/views.open */
 const expired = new Set([

@@ -50,10 +50,10 @@ async function perform(invocation: Invocation, signal: AbortSignal): Promise<Exi
   terminal.err(flags.on('hosts') ? onHosts : onProcesses)
   let held = false
   try {
-    const { play } = await import('../demo/play.ts')
+    const { playDemo } = await import('../demo/play.ts')
     const { withServer } = await import('../stack/worker-process.ts')
     const figures = await withServer(stack.temporal.address, (connection) =>
-      play(stack, connection, invocation, startedMs, signal),
+      playDemo(stack, connection, invocation, startedMs, signal),
     )
     held = findings(figures).every((finding) => finding.held)
     // Other commands can only find one running stack, so `--keep` has no effect if another is already running.

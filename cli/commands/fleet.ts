@@ -3,7 +3,7 @@ import type { FleetRequest } from '../../workflows/contract/run-api.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { durationOf, integerOf } from '../flag-values.ts'
+import { parseDurationFlag, integerOf } from '../flag-values.ts'
 import { afterStart, startFlags } from '../follow-run.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 
@@ -57,7 +57,7 @@ export function fleetRequestOf(runbook: string, flags: Flags): FleetRequest {
   if (inputs['cluster'] !== undefined)
     throw new UsageError('Select the clusters with --clusters instead of the input "cluster".')
   const [canary, soak] = [flags.text('canary'), flags.text('soak')]
-  if (soak !== undefined) durationOf('--soak', soak)
+  if (soak !== undefined) parseDurationFlag('--soak', soak)
   const atOnce = integerOf('--at-once', flags.text('at-once') ?? '1', 1, 99)
   return {
     runbook,

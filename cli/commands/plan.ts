@@ -32,9 +32,9 @@ cluster's lock.
     const { cluster } = inputs
     return withConnection(invocation, async (connection, stack) => {
       const { planRun } = await import('../../client/plan-run.ts')
-      const { interruptible } = await import('../stack/interruptible.ts')
+      const { rejectOnAbort } = await import('../stack/interruptible.ts')
       const planning = planRun(connection, { runbook, inputs, cluster, by: currentUser(environment) })
-      const plan = await (stack ? interruptible(planning, stack.signal) : planning)
+      const plan = await (stack ? rejectOnAbort(planning, stack.signal) : planning)
       const out = flags.text('out')
       const { planText } = await import('../../client/plan-file.ts')
       if (out !== undefined) overwriteFile(out, `${planText(plan)}\n`)

@@ -3,7 +3,7 @@ import type { ScheduleTimes, ScheduleView } from '../../client/schedule.ts'
 import { type Command, type Flags, UsageError, type Invocation } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { durationOf } from '../flag-values.ts'
+import { parseDurationFlag } from '../flag-values.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 import { printList } from '../view/table.ts'
@@ -121,7 +121,7 @@ export const unschedule: Command = {
 
 function timesIn(flags: Flags): ScheduleTimes {
   const [every, cron] = [flags.text('every'), flags.texts('cron')]
-  const everyMs = every === undefined ? undefined : durationOf('--every', every)
+  const everyMs = every === undefined ? undefined : parseDurationFlag('--every', every)
   if (everyMs !== undefined && everyMs < 60_000)
     throw new UsageError(`Invalid --every value "${every}": expected at least one minute, such as 30m or 6h.`)
   if (everyMs === undefined && cron.length === 0)

@@ -1,7 +1,7 @@
 import { createEtcdClient, type EtcdClient, type KeySpaceHash } from '../../lab/etcd-client.ts'
 import type { StackLab } from '../stack/lab.ts'
 
-export function endpointOf(lab: StackLab, host: string): string {
+export function labEndpoint(lab: StackLab, host: string): string {
   const { address, clientPort } = lab.host(host)
   return `${address}:${clientPort}`
 }

@@ -3,7 +3,7 @@ import { measureDowntime } from '../../lab/downtime.ts'
 import { fill, startWriter } from '../../lab/writer.ts'
 import { follow } from '../view/follow.ts'
 import type { Stack } from '../stack/stack.ts'
-import { endpointOf, lookAt } from './measure.ts'
+import { labEndpoint, lookAt } from './measure.ts'
 import { startRun } from '../../client/start-run.ts'
 import type { Invocation } from '../command.ts'
 import { currentUser } from '../identity.ts'
@@ -14,7 +14,7 @@ const MEMBER = 'etcd-2'
 const RUNBOOK = 'etcd-migrate-node'
 
 /** Moves a lab member while a client is writing, and measures the impact on clients. */
-export async function play(
+export async function playDemo(
   stack: Stack,
   connection: TemporalConnection,
   { terminal, flags, environment }: Invocation,
@@ -26,8 +26,8 @@ export async function play(
   const [to = ''] = lab.spares
   const hostsBefore = Object.values(lab.members)
   const hostsAfter = hostsBefore.map((host) => (host === from ? to : host))
-  const endpoints = (hosts: readonly string[]) => hosts.map((host) => endpointOf(lab, host))
-  const [oldEndpoint, newEndpoint] = [endpointOf(lab, from), endpointOf(lab, to)]
+  const endpoints = (hosts: readonly string[]) => hosts.map((host) => labEndpoint(lab, host))
+  const [oldEndpoint, newEndpoint] = [labEndpoint(lab, from), labEndpoint(lab, to)]
 
   terminal.err(`Writing ${KEYS.toLocaleString('en')} keys …`)
   await fill(endpoints(hostsBefore), KEYS)

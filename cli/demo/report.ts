@@ -3,10 +3,10 @@ import { styled } from '../view/terminal.ts'
 import { allEqual, hashText } from './cluster-state.ts'
 import { phaseAppearances } from '../../views/run/run.ts'
 import { counted } from '../../audit/report/times.ts'
-import type { play } from './play.ts'
+import type { playDemo } from './play.ts'
 
 /** The demo's measurements. A missing measurement means that the demo failed. */
-export type DemoFigures = Awaited<ReturnType<typeof play>>
+export type DemoFigures = Awaited<ReturnType<typeof playDemo>>
 
 /** Returns the demo's checks with their measurements. The demo succeeds if all of them pass. */
 export function findings(figures: DemoFigures) {

@@ -7,9 +7,9 @@ import { messageOf } from '../../dsl/util/text.ts'
 import { setting } from '../command.ts'
 import { answersFile, readAnswers } from '../install/answers.ts'
 import { daysLeft, readCertificate, renewalDays } from '../install/certificates.ts'
-import { filesBelow, outputOf, tryProgram } from '../install/machine.ts'
+import { filesBelow, programOutput, tryProgram } from '../install/machine.ts'
 import { type InstalledService, isStartable, servicesOf } from '../install/services.ts'
-import { installRoot, readSettings, settingsFileOf } from '../settings.ts'
+import { installRoot, readVariablesFile, settingsFileOf } from '../settings.ts'
 import { checkEntrances } from './entrances.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 
@@ -74,7 +74,7 @@ async function checkService(
     return [problem(`The unit ${unit} is missing or masked.`, repeat)]
   const user = propertyOf(unit, 'User') || 'root'
   const passing = (test: string, some: readonly string[]) =>
-    outputOf([
+    programOutput([
       'runuser',
       '-u',
       user,
@@ -148,7 +148,7 @@ const holdsKey = (file: string): boolean =>
   statSync(file).size < 65_536 && /PRIVATE KEY-----|AGE-SECRET-KEY-/.test(readFileSync(file, 'utf8'))
 
 async function checkRole({ name, audit }: InstalledService): Promise<DoctorFinding | false> {
-  const { QUORATE_AUDIT: connectionString } = readSettings(settingsFileOf(name))
+  const { QUORATE_AUDIT: connectionString } = readVariablesFile(settingsFileOf(name))
   if (!connectionString) return false
   const client = new pg.Client({
     connectionString,

@@ -94,10 +94,10 @@ function modeOf({ terminal, flags }: Invocation): Mode {
 /** Asks the user to confirm an unknown host key. Only a human can verify a fingerprint, so --yes does not apply. */
 async function trusts({ terminal, flags }: Invocation, unknown: UnknownHostKeyError): Promise<boolean> {
   if (terminal.keys === undefined || flags.on('json')) return false
-  const { fingerprint } = await import('../../activities/host/ssh/known-hosts.ts')
+  const { hostKeyFingerprint } = await import('../../activities/host/ssh/known-hosts.ts')
   const { describeHost } = await import('../../activities/host/ssh/ssh-words.ts')
   const { addHostKey } = await import('./known-hosts-file.ts')
-  const shown = `${describeHost(unknown.host)} is not a known host. Its key fingerprint is ${fingerprint(unknown.key)}.`
+  const shown = `${describeHost(unknown.host)} is not a known host. Its key fingerprint is ${hostKeyFingerprint(unknown.key)}.`
   if (!(await asks(terminal, `${shown}\nIs this the correct host key?`))) return false
   await addHostKey(unknown)
   return true

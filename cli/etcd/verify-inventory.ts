@@ -5,7 +5,7 @@ import type { Environment } from '../../activities/engine/action/environment.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createEnvironment } from '../../activities/environment.ts'
 import { checkAccess } from '../../activities/etcd/diagnosis/inventory/access.ts'
-import { checkInventory } from '../../activities/etcd/diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../activities/etcd/diagnosis/report/check-inventory.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
 import { loadInventory } from '../../worker/inventory/inventory.ts'
@@ -29,7 +29,7 @@ export async function verifyInventory(
 async function verifyCluster(environment: Environment, cluster: Cluster) {
   const [{ answer: access, needsLogin }, checked] = await Promise.all([
     checkAccess(environment, cluster),
-    attempt(() => checkInventory(environment, cluster.name)),
+    attempt(() => compareWithInventory(environment, cluster.name)),
   ])
   const { differences, unknown } =
     'value' in checked ? checked.value : { differences: [], unknown: [checked.why] }

@@ -25,7 +25,7 @@ const keys = {
 const kinds = Object.keys(keys) as FileKind[]
 
 /** Detects a file's kind from its top-level keys, or from its name if the keys are ambiguous. */
-export function kindOf(file: string, text: string): FileKind {
+export function detectFileKind(file: string, text: string): FileKind {
   return (
     kindWith([...topKeys(text).keys()]) ??
     (testFile.test(file) ? 'test' : hasTopKey(text, 'silences') ? 'alerts' : 'runbook')

@@ -8,7 +8,7 @@ import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Checked, Problem } from '../../dsl/yaml/problem.ts'
 import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import { loadActionSpecs } from '../action-specs.ts'
-import { type FileKind, kindOf } from './file-kind.ts'
+import { type FileKind, detectFileKind } from './file-kind.ts'
 import { isInInventory, lintInventories } from './lint-inventories.ts'
 import { type CompileFiles, filesCompiler, loadLocalRunbooks, programsOf } from './runbook-files.ts'
 import { loadTests } from './test-files.ts'
@@ -29,7 +29,7 @@ export async function lintFiles(
 ): Promise<readonly Linted[]> {
   const files = paths.map((path) => {
     const text = readTextSync(path)
-    return { path, text, kind: isInInventory(path, environment) ? 'inventory' : kindOf(path, text) }
+    return { path, text, kind: isInInventory(path, environment) ? 'inventory' : detectFileKind(path, text) }
   })
   // A cluster kind can refer to an action in the same directory, even if that directory is not in QUORATE_ACTIONS yet.
   const beside = files.flatMap(({ path, text, kind }) => {

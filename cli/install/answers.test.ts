@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import type { Flags } from '../command.ts'
-import { readSettings } from '../settings.ts'
+import { readVariablesFile } from '../settings.ts'
 import { answersOf, readAnswers } from './answers.ts'
 import { daysLeft, openAuthority, readCertificate } from './certificates.ts'
 
@@ -93,5 +93,5 @@ test('a certificate is renewed for a new name or CA, without its private key', (
 
 test('settings are read as people save them', () => {
   writeFileSync(join(root, 'a.env'), "\uFEFF# note\r\nA='x#=y'\r\n\r\nB=''\r\nC=./key.pem\r\n")
-  expect(readSettings(join(root, 'a.env'))).toEqual({ A: 'x#=y', B: '', C: join(root, 'key.pem') })
+  expect(readVariablesFile(join(root, 'a.env'))).toEqual({ A: 'x#=y', B: '', C: join(root, 'key.pem') })
 })

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { replaceFile } from '../../disk/durable.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
-import { outputOf, writeOnce } from './machine.ts'
+import { programOutput, writeOnce } from './machine.ts'
 
 /** `quorate doctor` warns about a certificate, and `quorate install` renews it, this many days before it expires. */
 export const renewalDays = 60
@@ -84,8 +84,8 @@ function sign(
       writeFileSync(join(directory, option), content)
       return [`-${option}`, join(directory, option)]
     })
-    const input = outputOf(['openssl', 'req', '-new', '-key', key, '-subj', `/${subject}`])
-    return outputOf(
+    const input = programOutput(['openssl', 'req', '-new', '-key', key, '-subj', `/${subject}`])
+    return programOutput(
       [
         'openssl',
         'x509',

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, chmodSync, statSync } from 'node:fs'
 import { openSealKey } from '../../audit/verify/seal-key.ts'
-import { installRoot, settingsFileOf, readSettings } from '../settings.ts'
+import { installRoot, settingsFileOf, readVariablesFile } from '../settings.ts'
 import type { InstallAnswers } from './answers.ts'
 import { openAuthority } from './certificates.ts'
 import { fromTemplate, writeOnce, filesBelow } from './machine.ts'
@@ -68,7 +68,7 @@ export function writeFiles(installation: Installation, operators: readonly strin
 const lateSettings = new Set(['NODE_EXTRA_CA_CERTS', 'QUORATE_OIDC_CLIENT_SECRET'])
 
 function addSettings(file: string, settings: ServiceSettings): void {
-  const known = existsSync(file) ? readSettings(file) : undefined
+  const known = existsSync(file) ? readVariablesFile(file) : undefined
   const lines = Object.entries(settings)
     .filter(
       ([name, value]) => value !== undefined && (!known || (lateSettings.has(name) && !(name in known))),

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { stringify } from 'yaml'
 import { replaceFile } from '../../disk/durable.ts'
-import { readSettings, settingsFileOf } from '../settings.ts'
+import { readVariablesFile, settingsFileOf } from '../settings.ts'
 import { filesBelow } from './machine.ts'
 import { type InstalledService, isStartable } from './services.ts'
 
@@ -21,7 +21,7 @@ export function writeValues(root: string, services: readonly InstalledService[])
       {
         command,
         ports,
-        settings: readSettings(settingsFileOf(name, root)),
+        settings: readVariablesFile(settingsFileOf(name, root)),
         files: encoded(filesBelow(`${root}/${name}`)),
       },
     ])

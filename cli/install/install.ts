@@ -10,13 +10,13 @@ import { programOnPath } from '../../lab/programs/program.ts'
 import { loadInventory } from '../../worker/inventory/inventory.ts'
 import { loadPolicy } from '../../worker/settings/policy.ts'
 import { type Invocation, UsageError } from '../command.ts'
-import { installRoot, readSettings, settingsFileOf } from '../settings.ts'
+import { installRoot, readVariablesFile, settingsFileOf } from '../settings.ts'
 import { answersFile, answersOf, readAnswers, readGivenFiles } from './answers.ts'
 import { installBinary, isProvided, provideTemporal } from './binaries.ts'
 import { writeFiles, makePrivate } from './files.ts'
 import { writeValues } from './helm.ts'
 import { copyInventory } from './inventory-copy.ts'
-import { outputOf, searchPath, writeOnce } from './machine.ts'
+import { programOutput, searchPath, writeOnce } from './machine.ts'
 import { writePolicy } from './policy.ts'
 import { connectAsAdministrator, requireUnused, setUpPostgres } from './postgres.ts'
 import { setUpSchedules } from './schedules.ts'
@@ -104,7 +104,7 @@ async function prepare({ flags, terminal: { err: say } }: Invocation) {
       if (flags.on(flag))
         say(`--${flag} does not replace an earlier value. Changes belong in ${root}/${file}.`)
   const dump = restore && `${restore}/audit.dump`
-  if (dump) outputOf(['pg_restore', '--file=/dev/null', dump])
+  if (dump) programOutput(['pg_restore', '--file=/dev/null', dump])
   const saved = restore === undefined ? undefined : parseSchedules(readTextSync(`${restore}/schedules.json`))
   return { root, earlier, answers, services, database, copies, dump, saved, say, ...given }
 }
@@ -131,6 +131,10 @@ async function apply(prepared: Awaited<ReturnType<typeof prepare>>) {
   if (answers.target === 'helm') return { values: writeValues(root, [...services, scheduler]) }
   startServices(services, say)
   return {
-    schedules: await setUpSchedules({ ...readSettings(settingsFileOf(scheduler.name)) }, say, prepared.saved),
+    schedules: await setUpSchedules(
+      { ...readVariablesFile(settingsFileOf(scheduler.name)) },
+      say,
+      prepared.saved,
+    ),
   }
 }

@@ -26,7 +26,7 @@ export const tryProgram = (
   })
 
 /** Returns a program's output. Throws if it fails. */
-export function outputOf(argv: readonly string[], options?: ProgramOptions): string {
+export function programOutput(argv: readonly string[], options?: ProgramOptions): string {
   const { status, stdout, stderr, error } = tryProgram(argv, options)
   if (status === 0) return stdout
   throw new Error(

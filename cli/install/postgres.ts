@@ -8,7 +8,7 @@ import { closeAfter } from '../../dsl/util/attempt.ts'
 import { UsageError } from '../command.ts'
 import { installRoot } from '../settings.ts'
 import type { InstallAnswers } from './answers.ts'
-import { outputOf, writeOnce } from './machine.ts'
+import { programOutput, writeOnce } from './machine.ts'
 import type { InstalledService } from './services.ts'
 
 export type InstallDatabase = ReturnType<typeof connectAsAdministrator>
@@ -25,7 +25,7 @@ export function connectAsAdministrator(
   const hasTls = postgres !== undefined && !postgres.endsWith('=disable')
   const env = hasTls ? { PGSSLMODE: 'verify-full', PGSSLROOTCERT: ca ?? 'system' } : {}
   const sql = (input: string) =>
-    outputOf(postgres ? [...psql, postgres] : ['runuser', '-u', 'postgres', '--', ...psql], {
+    programOutput(postgres ? [...psql, postgres] : ['runuser', '-u', 'postgres', '--', ...psql], {
       input,
       env,
     }).trim()
@@ -89,14 +89,17 @@ export async function setUpPostgres(
     PGPASSWORD: passwordOf('owner'),
     PGDATABASE: 'quorate',
   }
-  const asOwner = (input: string) => outputOf(psql, { input, env }).trim()
+  const asOwner = (input: string) => programOutput(psql, { input, env }).trim()
   const restored = `select shobj_description(oid, 'pg_database') from pg_database where datname = 'quorate'`
   if (dump !== undefined && asOwner(restored) !== 'restored') {
     if (asOwner(`select 1 from pg_namespace where nspname = '${schemaName}'`) !== '')
       throw new Error('the database already has an audit log, so --restore would replace it')
-    outputOf(['pg_restore', '--no-owner', '--no-acl', '--single-transaction', '--dbname=quorate', dump], {
-      env,
-    })
+    programOutput(
+      ['pg_restore', '--no-owner', '--no-acl', '--single-transaction', '--dbname=quorate', dump],
+      {
+        env,
+      },
+    )
     asOwner(`comment on database quorate is 'restored'`)
   }
   await preparePostgres(urlOf('owner', root), 'quorate_worker')
@@ -125,7 +128,7 @@ function setUpTemporalTables(
   }
   for (const store of ['temporal', 'visibility']) {
     const tool = [sqlTool, `--db=quorate_${store}`]
-    outputOf([...tool, 'setup-schema', '--version=0.0'], { env })
-    outputOf([...tool, 'update-schema', `--schema-name=postgresql/v12/${store}`], { env })
+    programOutput([...tool, 'setup-schema', '--version=0.0'], { env })
+    programOutput([...tool, 'update-schema', `--schema-name=postgresql/v12/${store}`], { env })
   }
 }

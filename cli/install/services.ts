@@ -1,4 +1,4 @@
-import { installRoot, readSettings, settingsFileOf } from '../settings.ts'
+import { installRoot, readVariablesFile, settingsFileOf } from '../settings.ts'
 import type { InstallAnswers } from './answers.ts'
 
 /** A service of an installation. Its user and its unit are `quorate-NAME`, and its files are in the directory NAME. */
@@ -108,4 +108,4 @@ export function servicesOf(answers: InstallAnswers): readonly InstalledService[]
 
 /** True if the user has filled in the first setting that the service lacked. */
 export const isStartable = ({ name, lacks: [first] = [] }: InstalledService, root: string): boolean =>
-  first === undefined || Boolean(readSettings(settingsFileOf(name, root))[first])
+  first === undefined || Boolean(readVariablesFile(settingsFileOf(name, root))[first])

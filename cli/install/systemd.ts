@@ -7,7 +7,15 @@ import { orElse } from '../../dsl/util/attempt.ts'
 import { programOnPath } from '../../lab/programs/program.ts'
 import { UsageError } from '../command.ts'
 import { installRoot } from '../settings.ts'
-import { filesBelow, fromTemplate, outputOf, searchPath, tryProgram, writeOnce, isHidden } from './machine.ts'
+import {
+  filesBelow,
+  fromTemplate,
+  programOutput,
+  searchPath,
+  tryProgram,
+  writeOnce,
+  isHidden,
+} from './machine.ts'
 import { type InstalledService, isStartable } from './services.ts'
 
 const unitFile = (name: string): string => `/etc/systemd/system/quorate-${name}.service`
@@ -42,11 +50,11 @@ const isFree = (port: number) =>
 export function startServices(services: readonly InstalledService[], say: (line: string) => void): void {
   chmodSync(installRoot, 0o755)
   for (const name of ['authority', 'operators', 'scheduler'])
-    outputOf(['chmod', '-R', 'go=', `${installRoot}/${name}`])
+    programOutput(['chmod', '-R', 'go=', `${installRoot}/${name}`])
   writeOnce(`${installRoot}/firewall.nft`, fromTemplate('firewall.nft'), 0o644)
   services.forEach(setUpService)
-  outputOf(['nft', '-f', `${installRoot}/firewall.nft`])
-  outputOf(['systemctl', 'daemon-reload'])
+  programOutput(['nft', '-f', `${installRoot}/firewall.nft`])
+  programOutput(['systemctl', 'daemon-reload'])
   for (const { name } of services.filter((service) => isStartable(service, installRoot))) {
     const stamp = `${installRoot}/authority/${name}.started`
     const digest = sha256(
@@ -54,8 +62,8 @@ export function startServices(services: readonly InstalledService[], say: (line:
     )
     const isChanged = orElse(() => readFileSync(stamp, 'utf8')) !== digest
     if (isChanged) say(`Starting quorate-${name} with its new files …`)
-    outputOf(['systemctl', 'enable', `quorate-${name}`])
-    outputOf(['systemctl', isChanged ? 'restart' : 'start', `quorate-${name}`])
+    programOutput(['systemctl', 'enable', `quorate-${name}`])
+    programOutput(['systemctl', isChanged ? 'restart' : 'start', `quorate-${name}`])
     replaceFile(stamp, digest, { mode: 0o600 })
   }
 }
@@ -63,7 +71,7 @@ export function startServices(services: readonly InstalledService[], say: (line:
 function setUpService({ name, command: [program, ...words], unit = [] }: InstalledService): void {
   const [user, directory] = [`quorate-${name}`, `${installRoot}/${name}`]
   if (tryProgram(['id', user]).status !== 0)
-    outputOf([
+    programOutput([
       'useradd',
       '--system',
       '--user-group',
@@ -73,10 +81,10 @@ function setUpService({ name, command: [program, ...words], unit = [] }: Install
       '/usr/sbin/nologin',
       user,
     ])
-  outputOf(['chown', '-R', `${user}:`, directory])
-  outputOf(['chmod', '-R', 'u=rwX,go=', directory])
+  programOutput(['chown', '-R', `${user}:`, directory])
+  programOutput(['chmod', '-R', 'u=rwX,go=', directory])
   // Root reads the settings and writes to the directory, so the service must not be able to replace either.
-  outputOf(['chown', 'root', directory, `${directory}/settings.env`])
+  programOutput(['chown', 'root', directory, `${directory}/settings.env`])
   chmodSync(directory, 0o750)
   chmodSync(`${directory}/settings.env`, 0o640)
   const path = `${dirname(process.execPath)}:/usr/local/bin:/usr/sbin:/usr/bin:/bin`

@@ -5,7 +5,7 @@ import { packageVersion } from '../../activities/common/package-root.ts'
 import { Forbidden } from '../../console/visit.ts'
 import { exitCodes, type Invocation, setting, UsageError } from '../command.ts'
 import { consoleFiles } from '../console.ts'
-import { explain } from '../errors.ts'
+import { explainError } from '../errors.ts'
 import { keysOf } from '../identity.ts'
 import { readAccess } from './access.ts'
 import { notice, resultSchema, toolResult } from './result.ts'
@@ -25,7 +25,7 @@ export async function serveAssistant(invocation: Invocation): Promise<void> {
   const open = () =>
     readAccess(invocation, files).catch((error: unknown) => {
       if (error instanceof Forbidden) throw error
-      terminal.err(explain(error, environment).text)
+      terminal.err(explainError(error, environment).text)
       throw new UsageError(
         "The inventory, the policy or the runbooks cannot be read. A person can find the reason in this server's log, or with `quorate doctor`.",
       )
@@ -36,7 +36,7 @@ export async function serveAssistant(invocation: Invocation): Promise<void> {
       if (++calls > mostCalls) return failure('busy', `At most ${mostCalls} calls can be in progress.`)
       return toolResult(await call(input, open))
     } catch (error) {
-      const { text, code } = explain(error, environment)
+      const { text, code } = explainError(error, environment)
       return failure(error instanceof Forbidden ? 'forbidden' : (errorCodes[code] ?? 'failed'), text)
     } finally {
       calls--

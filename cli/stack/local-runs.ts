@@ -19,7 +19,7 @@ export interface OpenRun extends RunSummary {
  * Returns the active runs of a `--local` directory and updates the note files in `runs/`. Does not need a worker. Also
  * checks each run that has a note file, because Temporal's run list lags behind.
  */
-export async function readOpenRuns(
+export async function readLocalRuns(
   connection: TemporalConnection,
   place: LocalWorkspace,
 ): Promise<readonly OpenRun[]> {
@@ -43,7 +43,7 @@ const mostRuns = 1000
 /** Checks whether the run will continue as soon as a worker is available. */
 export const isWorking = ({ phase }: RunSummary): boolean => phase !== 'waiting' && phase !== 'paused'
 
-export const digestOf = ({ runbook, inputs, override = [] }: RunAsked): string =>
+export const requestDigest = ({ runbook, inputs, override = [] }: RunAsked): string =>
   sha256(canonicalText({ runbook, inputs, override: override.toSorted() }))
 
 /** Starts a run. Writes the note file first, so that repeating a killed command always finds the run. */
@@ -54,7 +54,7 @@ export function startNoted(
 ): Promise<string> {
   const key = randomUUID()
   const id = runIdOf(request.runbook, request.cluster, key)
-  noteOpen(place, id, digestOf(request))
+  noteOpen(place, id, requestDigest(request))
   return startRun(connection, { ...request, key }).catch((error: unknown) => {
     noteEnded(place, id)
     throw error

@@ -15,9 +15,9 @@ import { connectTo } from '../connect-to.ts'
 import { CommandEnded } from '../errors.ts'
 import { announceUp, readUp, type Up } from '../home.ts'
 import { withInterrupt } from '../interrupt.ts'
-import { interruptible } from './interruptible.ts'
+import { rejectOnAbort } from './interruptible.ts'
 import { flagsFor, noteEnded, readOpenRunNotes, prepareWorkspace } from './local-place.ts'
-import { digestOf, isWorking, type OpenRun, readOpenRuns, type RunAsked } from './local-runs.ts'
+import { requestDigest, isWorking, type OpenRun, readLocalRuns, type RunAsked } from './local-runs.ts'
 import { announcement, type Servers, startServers } from './servers.ts'
 import { waitsForPerson } from '../view/follow.ts'
 import { shortId } from '../view/short-id.ts'
@@ -112,7 +112,7 @@ async function joined<Answer>(session: Session, up: Up, use: Use<Answer>): Promi
   })
   const timer = setInterval(() => isAlive(up.pid) || local.leave.abort(exitCodes.unreachable), 500)
   try {
-    const same = session.run && sameRun(session, await readOpenRuns(connection, local))
+    const same = session.run && sameRun(session, await readLocalRuns(connection, local))
     const answer = await use(connection, { owns: false, same, up, signal: session.signal })
     if (local.leave.signal.reason === exitCodes.unreachable)
       terminal.err(
@@ -134,7 +134,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
       `--detach would stop the local servers and interrupt the run. Start \`quorate up --inventory FILE\` in another terminal first. Nothing was started.`,
     )
   const say = terminal.err
-  const binary = await interruptible(createBinaryFinder({ onProgress: say }).temporal(), signal)
+  const binary = await rejectOnAbort(createBinaryFinder({ onProgress: say }).temporal(), signal)
   say(`Starting Temporal on this machine. Its files are in ${directory}.`)
   const id = `local-${createHash('sha256').update(directory).digest('hex').slice(0, 12)}`
   const servers = await startServers({ directory, id, binary, runs: 'all', hosts: 'real', environment, say })
@@ -143,7 +143,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
   try {
     let up = announcement('local', servers, inventory, environment)
     connection = await connectTo(environment, up)
-    const open = await readOpenRuns(connection, local)
+    const open = await readLocalRuns(connection, local)
     forgetUnknown(session, open)
     const same = sameRun(session, open)
     const works = needsWorker(session, open.filter(isWorking), same)
@@ -180,12 +180,12 @@ async function untilAnswering(
   const asked = open
     .filter((run) => !isWorking(run))
     .map(({ id }) => queryRun(connection, id, 'status', workflowTaskTimeout))
-  await interruptible(Promise.all(asked), signal)
+  await rejectOnAbort(Promise.all(asked), signal)
 }
 
 /** Returns the active run that an identical command started earlier. */
 const sameRun = ({ run }: Session, open: readonly OpenRun[]): string | undefined =>
-  run && open.find(({ request }) => request === digestOf(run))?.id
+  run && open.find(({ request }) => request === requestDigest(run))?.id
 
 function forgetUnknown({ local, terminal }: Session, open: readonly OpenRun[]): void {
   const unknown = readOpenRunNotes(local).filter(({ id }) => !open.some((run) => run.id === id))
@@ -232,7 +232,7 @@ async function untilIdle(
   announce: () => void,
 ): Promise<void> {
   for (let round = 0; !signal.aborted; round++) {
-    const open = await readOpenRuns(connection, local)
+    const open = await readLocalRuns(connection, local)
     const runs = await Promise.all(open.map(({ id }) => describeRun(connection, id)))
     if (runs.every((run) => !run.open || waitsForPerson(run)) && !hasGuests(local)) {
       withdraw()
@@ -255,7 +255,7 @@ async function stop(
   const timer = setTimeout(terminal.err, 4000, waiting)
   try {
     const read = async () =>
-      (await (connection && readOpenRuns(connection, local).catch(() => undefined))) ?? []
+      (await (connection && readLocalRuns(connection, local).catch(() => undefined))) ?? []
     const before = await read()
     await servers.stopWorker(impatience)
     clearTimeout(timer)

@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { allOrFirstError } from '../../lab/lab-host.ts'
 import { createStackLab, type LabKind, type StackLab } from './lab.ts'
-import { interruptible } from './interruptible.ts'
+import { rejectOnAbort } from './interruptible.ts'
 import { startServers } from './servers.ts'
 import { offerBinaries } from '../../lab/layout.ts'
 
@@ -34,9 +34,9 @@ export async function startStack(options: StackOptions) {
   const { directory, etcd, upgrade, environment, say, signal } = options
   const { clusters = 1, kind = 'plain', keepsRuns = false } = options
   const finder = createBinaryFinder({ onProgress: say })
-  const [programs, binary] = await interruptible(Promise.all([finder.etcd(etcd), finder.temporal()]), signal)
+  const [programs, binary] = await rejectOnAbort(Promise.all([finder.etcd(etcd), finder.temporal()]), signal)
   const { version } = programs
-  const later = upgrade && (await interruptible(finder.etcd(upgrade), signal))
+  const later = upgrade && (await rejectOnAbort(finder.etcd(upgrade), signal))
   const lab = await createStackLab({
     kind,
     say,

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { get, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
 import { send } from '../../audit/site/response.ts'
-import { refused } from '../../audit/site/site.ts'
+import { errorResponse } from '../../audit/site/site.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { startTemporal, type TemporalOptions, type TemporalServer } from '../../lab/temporal.ts'
 import type { openTemporalApi } from './temporal-api.ts'
@@ -31,7 +31,7 @@ export function createTemporalUi(address: string, empty: TemporalOptions) {
     if (!url.pathname.startsWith('/api/') || url.pathname === '/api/v1/settings')
       return forward(url, await filesServer(), response)
     const body = await bodyOf(request)
-    if (body === undefined) return send(response, refused(413, 'The request exceeds the 8 MiB limit.'))
+    if (body === undefined) return send(response, errorResponse(413, 'The request exceeds the 8 MiB limit.'))
     api ??= import('./temporal-api.ts').then((module) => module.openTemporalApi(address))
     const left = new AbortController()
     response.once('close', () => left.abort())
@@ -41,7 +41,7 @@ export function createTemporalUi(address: string, empty: TemporalOptions) {
   }
   const listener: RequestListener = (request, response) =>
     void answer(request, response).catch((error: unknown) =>
-      response.headersSent ? void response.destroy() : send(response, refused(502, messageOf(error))),
+      response.headersSent ? void response.destroy() : send(response, errorResponse(502, messageOf(error))),
     )
   return {
     listener,

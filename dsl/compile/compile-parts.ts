@@ -18,14 +18,14 @@ import {
 import type { Effect, Quorum } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { partSchema, runbookSchema } from './runbook-schema.ts'
-import { dyn, fieldName, objectType, type Type } from '../expression/types.ts'
+import { dyn, fieldTypeName, objectType, type Type } from '../expression/types.ts'
 import { childOf, entriesOf, entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 import { checkEarly } from './check-early.ts'
 
 /** Reads `quorum`, even if the runbook has errors elsewhere. */
 export const quorumIn = (root: YamlNode): Quorum => (stringIn(root, 'quorum') === 'lost' ? 'lost' : 'kept')
 
-export const isPart = (root: YamlNode): boolean => entryOf(root, 'part') !== undefined
+export const isPartFile = (root: YamlNode): boolean => entryOf(root, 'part') !== undefined
 
 export function compileParts(
   compiler: Compiler,
@@ -48,7 +48,7 @@ export function compileParts(
   const effect = worstEffect(compiler)
   const locked = compileLock(context, root, { cluster: actsOn?.template, effect, steps })
   checkAllTaken(compiler)
-  if (!isPart(root)) checkEarly(compiler, steps, entryOf(root, 'steps')?.keyRange ?? root.range)
+  if (!isPartFile(root)) checkEarly(compiler, steps, entryOf(root, 'steps')?.keyRange ?? root.range)
   return (
     heading && {
       heading,
@@ -57,13 +57,13 @@ export function compileParts(
       effect,
       steps: withPartsInPlace(steps, new Set(compiler.ids.keys())),
       ...outputs,
-      ...(isPart(root) && { part: true }),
+      ...(isPartFile(root) && { part: true }),
     }
   )
 }
 
 function headingOf(compiler: Compiler, root: YamlNode): CompiledFile['heading'] | undefined {
-  const shaped = isPart(root)
+  const shaped = isPartFile(root)
     ? checkShape(compiler.source, root, partSchema, 'a part')
     : checkShape(compiler.source, root, runbookSchema, 'a runbook')
   // A part's title is the first sentence of its description.
@@ -102,12 +102,12 @@ function compileOutputs(
     return { outputs: {}, output: compiled.template, type: typeAtEnds(context.compiler, compiled) }
   }
   const compiled = entriesOf(node).map(
-    ({ key, value }) => [key, compileTemplate(context, value, fieldName('outputs', key))] as const,
+    ({ key, value }) => [key, compileTemplate(context, value, fieldTypeName('outputs', key))] as const,
   )
   const types = compiled.map(([key, one]) => [key, typeAtEnds(context.compiler, one)] as const)
   return {
     outputs: Object.fromEntries(compiled.map(([key, { template }]) => [key, template])),
-    type: objectType(fieldName('call', stringIn(root, 'name') ?? ''), Object.fromEntries(types)),
+    type: objectType(fieldTypeName('call', stringIn(root, 'name') ?? ''), Object.fromEntries(types)),
   }
 }
 

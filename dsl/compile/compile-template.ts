@@ -5,7 +5,7 @@ import type { Json } from '../util/json.ts'
 import type { Expression, Template } from '../program/program.ts'
 import { rangeInside } from '../yaml/scalar-positions.ts'
 import { splitTemplate, type TemplatePart } from '../expression/template-text.ts'
-import { common, dyn, fieldName, objectType, text, typeOfJson, type Type } from '../expression/types.ts'
+import { common, dyn, fieldTypeName, objectType, text, typeOfJson, type Type } from '../expression/types.ts'
 import {
   toJson,
   type ListNode,
@@ -77,7 +77,7 @@ function mapTemplate(context: ScopeContext, node: MapNode, name: string): Compil
     if (key.includes('${{')) complain(context.compiler, keyRange, { code: 'TEMPLATE', message, hint })
   }
   const entries = node.entries.map(
-    ({ key, value }) => [key, compileTemplate(context, value, fieldName(name, key))] as const,
+    ({ key, value }) => [key, compileTemplate(context, value, fieldTypeName(name, key))] as const,
   )
   const values = entries.map(([key, { template }]) => [key, template] as const)
   const type = objectType(name, Object.fromEntries(entries.map(([key, entry]) => [key, entry.type])))

@@ -1,5 +1,5 @@
 import type { Catalogue } from '../program/action-spec.ts'
-import { compileParts, isPart, quorumIn } from './compile-parts.ts'
+import { compileParts, isPartFile, quorumIn } from './compile-parts.ts'
 import { cached } from '../util/cached.ts'
 import {
   type BlockContext,
@@ -54,7 +54,7 @@ export function compileRunbook({
   }
   const path = [stringIn(root, 'name') ?? '']
   // A part inherits its caller's `quorum`, and is checked again when it is called.
-  const compiler = new Compiler(source, shared, path, isPart(root) ? 'lost' : quorumIn(root))
+  const compiler = new Compiler(source, shared, path, isPartFile(root) ? 'lost' : quorumIn(root))
   const parts = compileParts(compiler, root, { prefix: '', inUndo: false, ignoreUndo: false })
   if (parts === undefined || compiler.problems.length > 0)
     return { ok: false, problems: sortProblems(compiler.problems) }
@@ -109,7 +109,7 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
   }
   // A part inherits `onFailure` and `quorum` from its caller. A runbook compiles the same way for every caller.
   const { onFailure: _ofCall, ...forRunbook } = block
-  const place: CallPlace = isPart(yaml.value.root)
+  const place: CallPlace = isPartFile(yaml.value.root)
     ? { ...block, quorum: compiler.quorum }
     : { ...forRunbook, quorum: quorumIn(yaml.value.root) }
   const compiled = compiledBefore(compiler, name, place) ?? compileAlone(compiler, name, yaml.value, place)
@@ -124,7 +124,7 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
 type CallPlace = BlockContext & Pick<Compiler, 'quorum'>
 
 /** Returns the cache key for a called runbook. The compiled runbook depends only on its name and these fields. */
-const placeOf = (name: string, { inUndo, ignoreUndo, within, onFailure, quorum }: CallPlace): string =>
+const cacheKey = (name: string, { inUndo, ignoreUndo, within, onFailure, quorum }: CallPlace): string =>
   JSON.stringify([name, inUndo, ignoreUndo, within, onFailure, quorum])
 
 /** Returns the cached result for a called runbook, unless this call would exceed a limit or create a cycle. */
@@ -133,7 +133,7 @@ function compiledBefore(
   name: string,
   block: CallPlace,
 ): Checked<CompiledCallee> | undefined {
-  const known = shared.callees.get(placeOf(name, block))
+  const known = shared.callees.get(cacheKey(name, block))
   if (known === undefined) return undefined
   const { calls, steps, warnings } = known
   const isDeep = path.length + 1 + calls.size > maxCallDepth || shared.calledSteps + steps > maxCalledSteps
@@ -162,7 +162,7 @@ function compileAlone(
     warnings: warnings.slice(earlier),
     steps: shared.calledSteps - calledSteps,
   }
-  shared.callees.set(placeOf(name, block), value)
+  shared.callees.set(cacheKey(name, block), value)
   return { ok: true, value }
 }
 

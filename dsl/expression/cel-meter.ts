@@ -1,7 +1,7 @@
 import type { ASTNode } from '@marcbachmann/cel-js'
 import { everyNode, loopBody } from './cel-tree.ts'
 import { functionsByName } from './functions/all.ts'
-import { entriesOf, reserveList, reserveText, spend, spendOn } from './functions/work.ts'
+import { mapEntries, reserveList, reserveText, spend, spendOn } from './functions/work.ts'
 
 /**
  * Instruments a checked expression to measure its cost. The cel-js 8.0.0 checker gives each operator, call and loop
@@ -33,7 +33,7 @@ function meterLoop(node: ASTNode, body: readonly ASTNode[]): void {
   const steps = stepsOf(body)
   const loop: unknown = Reflect.get(Object(Reflect.get(node, 'meta')), 'alternate')
   before(Object(loop), (items) => {
-    const count = isArray(items) ? items.length : entriesOf(Object(items)).length
+    const count = isArray(items) ? items.length : mapEntries(Object(items)).length
     spend(count * steps)
   })
 }

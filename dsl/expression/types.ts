@@ -53,7 +53,7 @@ export function typeOfJson(value: Json, name: string): Type {
   if (isJsonList(value)) return { kind: 'list', of: common(value.map((item) => typeOfJson(item, name))) }
   return objectType(
     name,
-    mapValues(value, (item, key) => typeOfJson(item, fieldName(name, key))),
+    mapValues(value, (item, key) => typeOfJson(item, fieldTypeName(name, key))),
   )
 }
 
@@ -65,7 +65,7 @@ function scalarType(value: unknown): Type {
 }
 
 /** Returns the name of a field's type. cel-js allows only word characters in type names. */
-export const fieldName = (owner: string, key: string): string => `${owner}.${key.replace(/\W/g, '_')}`
+export const fieldTypeName = (owner: string, key: string): string => `${owner}.${key.replace(/\W/g, '_')}`
 
 /** Returns the common type if all types are the same, otherwise `dyn`. */
 export function common(types: readonly Type[]): Type {
@@ -145,7 +145,7 @@ function objectSchemaType(walk: Walk, schema: JsonSchema, name: string): Type {
   }
   return objectType(
     name,
-    mapValues(properties, (part, key) => schemaType(walk, recordOf(part), fieldName(name, key))),
+    mapValues(properties, (part, key) => schemaType(walk, recordOf(part), fieldTypeName(name, key))),
   )
 }
 

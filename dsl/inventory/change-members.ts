@@ -9,7 +9,7 @@ import {
   nodeIn,
   type OtherTexts,
   quoted,
-  refused,
+  refusedEdit,
   type TextEdit,
 } from './inventory-edit.ts'
 import { lineBefore, lineEnd, lineStart, type Range } from '../yaml/source.ts'
@@ -52,11 +52,11 @@ export function addMember(
   const { root, entries, members, spares, leftOut } = found
   if (members[member] === host) return { ok: true, text }
   if (members[member] !== undefined)
-    return refused(`member "${member}" of cluster "${cluster}" is already on host "${members[member]}"`)
+    return refusedEdit(`member "${member}" of cluster "${cluster}" is already on host "${members[member]}"`)
   if (nodeIn(root, others, ['hosts', host]) === undefined)
-    return refused(`the inventory has no host "${host}"`)
+    return refusedEdit(`the inventory has no host "${host}"`)
   const other = Object.keys(members).find((name) => members[name] === host)
-  if (other !== undefined) return refused(`host "${host}" already has member "${other}"`)
+  if (other !== undefined) return refusedEdit(`host "${host}" already has member "${other}"`)
   const edits = [
     ...withEntry(text, entries.members.value, member, host),
     ...withoutItem(text, entries.spares, host),
@@ -81,7 +81,7 @@ export function removeMember(
   const { [member]: host, ...members } = found.members
   if (host === undefined) return { ok: true, text }
   if (Object.keys(members).length === 0)
-    return refused(`"${member}" is the only member of cluster "${cluster}" in the inventory`)
+    return refusedEdit(`"${member}" is the only member of cluster "${cluster}" in the inventory`)
   const list = keepHost ? 'spares' : 'leftOut'
   const newHosts = found[list].includes(host) ? [] : [host]
   const newIds = formerId === '' || formerIds.includes(formerId) ? [] : [formerId]
@@ -113,11 +113,12 @@ export function moveMember(text: string, { cluster, member, to }: Move, others: 
   const from = members[member]
   const host = childOf(entries.members.value, member)
   if (from === undefined || host === undefined)
-    return refused(`the inventory has no member "${member}" in cluster "${cluster}"`)
+    return refusedEdit(`the inventory has no member "${member}" in cluster "${cluster}"`)
   if (from === to) return { ok: true, text }
-  if (nodeIn(root, others, ['hosts', to]) === undefined) return refused(`the inventory has no host "${to}"`)
+  if (nodeIn(root, others, ['hosts', to]) === undefined)
+    return refusedEdit(`the inventory has no host "${to}"`)
   const spare = itemsOf(entries.spares?.value).find((item) => wordOf(item) === to)
-  if (spare === undefined) return refused(`"${to}" is not a spare of cluster "${cluster}"`)
+  if (spare === undefined) return refusedEdit(`"${to}" is not a spare of cluster "${cluster}"`)
   const edits = [
     { range: host.range, text: quoted(to) },
     { range: spare.range, text: quoted(from) },

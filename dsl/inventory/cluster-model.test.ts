@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import * as models from './cluster-model.ts'
 
-const { standingOf, differencesOf } = models
+const { modelStanding, differencesOf } = models
 
 const member = (name: string, host: string) => ({
   name,
@@ -58,7 +58,7 @@ describe('the margin', () => {
     ['one gone', (model) => models.memberGone(model, 'm3'), [2, 2, 0]],
     ['one alone', (model) => models.aloneOn(model, 'h2'), [1, 1, 0]],
   ])('%s', (_what, change, [voters, up, margin]) => {
-    expect(standingOf(change(three))).toEqual({ voters, up, margin })
+    expect(modelStanding(change(three))).toEqual({ voters, up, margin })
   })
 })
 

@@ -31,7 +31,7 @@ export interface ModelStanding {
   readonly margin: number
 }
 
-export function standingOf({ members, needs }: ClusterModel): ModelStanding {
+export function modelStanding({ members, needs }: ClusterModel): ModelStanding {
   const voting = members.filter(({ learner }) => !learner)
   const up = voting.filter((member) => member.up).length
   return { voters: voting.length, up, margin: up - (needs ?? Math.floor(voting.length / 2) + 1) }
@@ -152,6 +152,6 @@ function changeMember(
 
 /** Describes the failure tolerance after a plan. A plan cannot predict which members a recovery brings back. */
 export function marginAfter(after: ClusterModel): string {
-  const { margin } = standingOf(after)
+  const { margin } = modelStanding(after)
   return margin < 0 ? 'unknown afterwards' : `${margin} afterwards`
 }

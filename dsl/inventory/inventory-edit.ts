@@ -24,11 +24,11 @@ export type Edited =
 
 export type Refused = Extract<Edited, { readonly ok: false }>
 
-export function refused(message: string): Refused {
+export function refusedEdit(message: string): Refused {
   return { ok: false, message }
 }
 
-export const unsafeLayout = refused('its layout cannot be edited safely')
+export const unsafeLayout = refusedEdit('its layout cannot be edited safely')
 
 /** Replaces a range of the text. */
 export interface TextEdit {
@@ -63,7 +63,7 @@ export function quoted(word: string): string {
 export function rootOf(text: string): YamlNode | Refused {
   const yaml = readYaml('inventory', text)
   if (yaml.ok) return yaml.value.root
-  return refused(`the inventory cannot be read: ${yaml.problems[0]?.message ?? 'it is not valid YAML'}`)
+  return refusedEdit(`the inventory cannot be read: ${yaml.problems[0]?.message ?? 'it is not valid YAML'}`)
 }
 
 /** The contents of the other inventory files that an edit needs to read. */
@@ -97,7 +97,7 @@ export function clusterHosts(text: string, name: string): ClusterHosts | Refused
   const cluster = childOf(childOf(root, 'clusters'), name)
   const members = entryOf(cluster, 'members')
   if (cluster === undefined || members?.value.kind !== 'map')
-    return refused(`the inventory has no cluster "${name}" with members`)
+    return refusedEdit(`the inventory has no cluster "${name}" with members`)
   const [spares, leftOut, formerIds] = lists.map((list) => entryOf(cluster, list))
   return {
     root,

@@ -53,3 +53,7 @@ export function expectedValue(spec: InputSpec): string {
   if (spec.of !== undefined) return `the output of ${spec.of}`
   return spec.type === 'enum' ? `one of ${listed(spec.values ?? [])}` : expectedValues[spec.type]
 }
+
+/** True if a form must ask for this input. */
+export const isRequired = ({ required, default: preset }: InputSpec): boolean =>
+  required && preset === undefined

@@ -17,7 +17,7 @@ export async function claimNumber(): Promise<number> {
   for (let number = FIRST_NUMBER; number <= LAST_NUMBER; number++) {
     if (taken.has(number)) continue
     try {
-      mkdirSync(placeOf(number))
+      mkdirSync(registryEntry(number))
     } catch {
       continue
     }
@@ -76,7 +76,7 @@ export async function endLab(number: number): Promise<void> {
   const directory = readRecord(recordFile(number))?.directory
   // Remove the large disk images, but keep the console logs.
   if (directory !== undefined) removeDisks(directory)
-  rmSync(placeOf(number), { recursive: true, force: true })
+  rmSync(registryEntry(number), { recursive: true, force: true })
 }
 
 const REGISTRY = '/run/quorate-hosts-labs'
@@ -86,8 +86,8 @@ const LAST_NUMBER = 250
 /** A lab number that is still unregistered after this time is assumed to be left over from an interrupted start. */
 const START_TIMEOUT_MS = 120_000
 
-const placeOf = (number: number): string => join(REGISTRY, String(number))
-const recordFile = (number: number): string => join(placeOf(number), 'lab.json')
+const registryEntry = (number: number): string => join(REGISTRY, String(number))
+const recordFile = (number: number): string => join(registryEntry(number), 'lab.json')
 
 function numbers(): number[] {
   if (!existsSync(REGISTRY)) return []
@@ -100,7 +100,7 @@ function isDead(number: number): boolean {
   const record = readRecord(recordFile(number))
   if (record !== undefined) return !ownerLives(record)
   try {
-    return Date.now() - statSync(placeOf(number)).mtimeMs > START_TIMEOUT_MS
+    return Date.now() - statSync(registryEntry(number)).mtimeMs > START_TIMEOUT_MS
   } catch {
     return false
   }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { signs, wordOf } from '../../chatops/matrix/choices.ts'
+import { signs, reactionChoice } from '../../chatops/matrix/choices.ts'
 import type { ChoiceWord } from '../../chatops/message/message.ts'
 import type { MatrixAccount } from '../../lab/synapse.ts'
 import { startTestSynapse, type TestSynapse } from '../support/synapse.ts'
@@ -266,7 +266,7 @@ function read(
     const edits = relating('m.replace', id)
     const now = (edits.at(-1)?.content['m.new_content'] ?? content) as Json
     const choices = relating('m.annotation', id).flatMap(
-      ({ content: reaction }) => wordOf(relationOf(reaction).key ?? '') ?? [],
+      ({ content: reaction }) => reactionChoice(relationOf(reaction).key ?? '') ?? [],
     )
     complete &&= choices.toSorted().join() === (now['quorate.choices'] as string[]).toSorted().join()
     const { rel_type: kind, event_id: thread } = relationOf(content)

@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync, cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
-import { checkInventory } from '../../activities/etcd/diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../activities/etcd/diagnosis/report/check-inventory.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { countedRun } from '../support/counted-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
@@ -144,7 +144,7 @@ campaignTest("a spare gets a quota that is not in the member's file", async () =
 campaignTest('inventory check and the inspection report the same faults', async () => {
   const codes = (all: readonly Finding[]) => all.map(({ code }) => code)
   const both = async () => [
-    codes((await checkInventory(at.environment, 'demo')).differences),
+    codes((await compareWithInventory(at.environment, 'demo')).differences),
     codes((await at.act('etcd.survey', { inventory: true }))['findings']),
   ]
   expect(await both()).toEqual([[], []])
@@ -179,7 +179,7 @@ test('a copy that cannot be identified is named by the inventory check and befor
   mkdirSync(`${path}/member/wal`, { recursive: true })
   writeFileSync(`${path}/member/wal/0000000000000000-0000000000000000.wal`, 'damaged')
   const doubt = `Could not identify the data in h2:${path}.`
-  expect((await checkInventory(at.environment, 'demo')).unknown).toContain(doubt)
+  expect((await compareWithInventory(at.environment, 'demo')).unknown).toContain(doubt)
   const asked: unknown[] = []
   const answer = (question: unknown) => (asked.push(question), 'reject' as const)
   await countedRun(at.environment, 'etcd-restore-over', {}, { answer })

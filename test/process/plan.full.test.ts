@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { readCommandLine } from '../../cli/command-line.ts'
 import { commands } from '../../cli/commands/all.ts'
-import { explain } from '../../cli/errors.ts'
+import { explainError } from '../../cli/errors.ts'
 import { renderPlan } from '../../cli/view/plan-view.ts'
 import type { Terminal } from '../../cli/view/terminal.ts'
 import { planRun } from '../../client/plan-run.ts'
@@ -92,7 +92,7 @@ async function quorateWith(settings: NodeJS.ProcessEnv, ...words: readonly strin
     const code = await command.run({ positionals, flags, terminal, environment })
     return { code, ...output }
   } catch (error) {
-    const { text, code } = explain(error, environment)
+    const { text, code } = explainError(error, environment)
     return { code, out: output.out, err: `${output.err}${text}` }
   }
 }

@@ -1,6 +1,6 @@
 import { readCommandLine } from '../../cli/command-line.ts'
 import { commands } from '../../cli/commands/all.ts'
-import { explain } from '../../cli/errors.ts'
+import { explainError } from '../../cli/errors.ts'
 import type { Keys } from '../../cli/view/terminal.ts'
 
 export interface Printed {
@@ -33,7 +33,7 @@ export async function quorate(
     const code = await command.run({ positionals, flags, terminal, environment })
     return { code, out: said.join('\n') }
   } catch (error) {
-    const { text, code } = explain(error, environment)
+    const { text, code } = explainError(error, environment)
     return { code, out: text }
   }
 }

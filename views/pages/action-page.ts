@@ -1,6 +1,6 @@
 import type { ActionSpec, JsonSchema } from '../../dsl/program/action-spec.ts'
 import { recordOf, type Json } from '../../dsl/util/json.ts'
-import { cell, code } from './page-text.ts'
+import { cell, inlineCode } from './page-text.ts'
 
 /** An action with example inputs. */
 export interface PagedAction extends ActionSpec {
@@ -30,7 +30,7 @@ function actionMarkdown(action: PagedAction): string {
   )
   return [
     `## ${name}`,
-    `**${title}** · \`${effect}\` · needs ${action.needs.map((need) => code(need)).join(', ') || 'no access'}${action.unattended ? ' · can run unattended' : ''}`,
+    `**${title}** · \`${effect}\` · needs ${action.needs.map((need) => inlineCode(need)).join(', ') || 'no access'}${action.unattended ? ' · can run unattended' : ''}`,
     doc,
     ...(preconditions.length === 0
       ? []
@@ -54,7 +54,7 @@ const described = ({ description }: JsonSchema): string =>
   typeof description === 'string' ? cell(description) : ''
 
 const defaultOf = ({ default: value }: JsonSchema): string =>
-  value === undefined ? 'no' : `no: ${cell(code(JSON.stringify(value)))}`
+  value === undefined ? 'no' : `no: ${cell(inlineCode(JSON.stringify(value)))}`
 
 function typeOf({ type, items, enum: values, additionalProperties: others }: JsonSchema): string {
   if (Array.isArray(values)) return values.map((value) => `\`${String(value)}\``).join(' or ')

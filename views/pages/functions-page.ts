@@ -1,6 +1,7 @@
 import { functionGroups } from '../../dsl/expression/functions/all.ts'
 import { shownSignatures, type FunctionSpec } from '../../dsl/expression/functions/function-spec.ts'
-import { charactersPerStep, grouped, limits } from '../../dsl/expression/functions/work.ts'
+import { charactersPerStep, limits } from '../../dsl/expression/functions/work.ts'
+import { grouped } from '../../dsl/util/duration.ts'
 
 /** Renders docs/reference/functions.md. */
 export function functionsPage(): string {

@@ -1,4 +1,4 @@
-import { plainOf, shownInside, titleOf } from './page-text.ts'
+import { plainOf, shownInside, stepTitle } from './page-text.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 
@@ -13,7 +13,7 @@ export function diagramOf({ steps, actions }: Program): string {
 
   function addStep(step: Step, before: readonly string[]): readonly string[] {
     const id = `s${++count}`
-    const label = text(titleOf(step, actions, plainOf))
+    const label = text(stepTitle(step, actions, plainOf))
     const inner = shownInside(step)
     if (inner.length === 0) {
       const [open, close] =

@@ -13,7 +13,7 @@ import type {
 } from '../../dsl/program/program.ts'
 import { capitalized } from '../../dsl/util/text.ts'
 import { durationText } from '../../dsl/util/duration.ts'
-import { code, codeOf, expressionCode, proseOf, shownInside, titleOf } from './page-text.ts'
+import { inlineCode, templateCode, expressionCode, proseOf, shownInside, stepTitle } from './page-text.ts'
 
 export interface ProgramWithSource {
   readonly program: Program
@@ -38,7 +38,7 @@ const indented = (lines: readonly string[], width: number): readonly string[] =>
   lines.map((line) => (line === '' ? '' : ' '.repeat(width) + line))
 
 function headOf({ program, lines }: ProgramWithSource, step: Step): readonly string[] {
-  const title = `**${titleOf(step, program.actions, proseOf)}**`
+  const title = `**${stepTitle(step, program.actions, proseOf)}**`
   const comment = commentAbove(lines, step)
   return [`${title}${kindOf(program, step)}`, ...(comment === '' ? [] : ['', comment, ''])]
 }
@@ -47,7 +47,7 @@ function kindOf({ actions }: Program, step: Step): string {
   if (step.kind === 'uses') return ` · ${actionLink(step.uses)}${effectNote(actions[step.uses]?.effect)}`
   if (step.kind === 'gate') return ` · gate on ${actionLink(step.gate)}`
   if (step.kind === 'call')
-    return step.part ? ` · part ${code(step.call)}` : ` · runbook [${step.call}](${step.call}.md)`
+    return step.part ? ` · part ${inlineCode(step.call)}` : ` · runbook [${step.call}](${step.call}.md)`
   if (step.kind === 'wait') return ` · waits ${waitedFor(step)}`
   return step.kind === 'forEach' ? loopText(step) : kindNotes[step.kind]
 }
@@ -66,10 +66,10 @@ const kindNotes = {
 
 function loopText({ as, forEach, until, batch, ofBatch, atMost, maxParallel }: ForEachStep): string {
   if (until) return ` · until ${expressionCode(until)}`
-  if (batch) return ` · ${codeOf(batch)} at a time from ${expressionCode(forEach)}`
+  if (batch) return ` · ${templateCode(batch)} at a time from ${expressionCode(forEach)}`
   if (ofBatch) return ' · the whole batch in parallel'
-  const most = atMost ? codeOf(atMost) : maxParallel
-  return ` · for each ${code(as)} in ${expressionCode(forEach)}, ${most === undefined ? 'one at a time' : `${most} at a time`}`
+  const most = atMost ? templateCode(atMost) : maxParallel
+  return ` · for each ${inlineCode(as)} in ${expressionCode(forEach)}, ${most === undefined ? 'one at a time' : `${most} at a time`}`
 }
 
 const effectNote = (effect: Effect | undefined): string =>
@@ -113,7 +113,7 @@ function notesOfKind(step: Step): readonly string[] {
     case 'notify':
       return [
         `Message: ${proseOf(step.message)}`,
-        ...(step.to === undefined ? [] : [`To: ${codeOf(step.to)}`]),
+        ...(step.to === undefined ? [] : [`To: ${templateCode(step.to)}`]),
       ]
     case 'set':
       return assignments(step.set)
@@ -131,20 +131,20 @@ function notesOfKind(step: Step): readonly string[] {
 }
 
 const assignments = (templates: Readonly<Record<string, Template>>): readonly string[] =>
-  Object.entries(templates).map(([name, template]) => `${code(name)} = ${codeOf(template)}`)
+  Object.entries(templates).map(([name, template]) => `${inlineCode(name)} = ${templateCode(template)}`)
 
 function waitedFor({ waitMs, time: { until, window, zone } = {} }: WaitStep): string {
-  const where = zone ? ` in ${codeOf(zone)}` : ''
-  if (window) return `for the window ${codeOf(window)}${where}`
-  return until ? `until ${codeOf(until)}${where}` : waitMs ? durationCode(waitMs) : ''
+  const where = zone ? ` in ${templateCode(zone)}` : ''
+  if (window) return `for the window ${templateCode(window)}${where}`
+  return until ? `until ${templateCode(until)}${where}` : waitMs ? durationCode(waitMs) : ''
 }
 
 function answerNotes({ answer, values, default: otherwise }: AskStep): readonly string[] {
   return [
     values
-      ? `The answer must be one of ${codeOf(values)}`
+      ? `The answer must be one of ${templateCode(values)}`
       : proseOf({ kind: 'literal', value: answerRule(answer).slice(0, -1) }),
-    ...(otherwise ? [`The default is ${codeOf(otherwise)}`] : []),
+    ...(otherwise ? [`The default is ${templateCode(otherwise)}`] : []),
   ]
 }
 
@@ -168,7 +168,7 @@ function questionNotes(step: QuestionStep): readonly string[] {
       : []),
     ...(step.kind === 'approve' && step.notRequester ? ['The user who started the run cannot approve'] : []),
     ...(step.kind === 'manual' && step.confirm !== undefined
-      ? [`To confirm, the operator must type ${codeOf(step.confirm)}`]
+      ? [`To confirm, the operator must type ${templateCode(step.confirm)}`]
       : []),
     ...(remindMs === undefined ? [] : [`Sends a reminder every ${durationCode(remindMs)}`]),
     ...(expiresMs === undefined ? [] : [`Fails if not answered within ${durationCode(expiresMs)}`]),
@@ -181,11 +181,11 @@ function gateNote({ until, stableMs, everyMs, gateTimeoutMs, timeout }: GateStep
   const wait = isStable
     ? `Waits until ${condition} has been true for ${durationCode(stableMs)}`
     : `Waits until ${condition} is true`
-  return `${wait}; interval ${durationText(everyMs)}, timeout ${timeout ? codeOf(timeout) : durationText(gateTimeoutMs)}`
+  return `${wait}; interval ${durationText(everyMs)}, timeout ${timeout ? templateCode(timeout) : durationText(gateTimeoutMs)}`
 }
 
 const durationCode = (ms: Template): string =>
-  ms.kind === 'literal' ? durationText(Number(ms.value)) : codeOf(ms)
+  ms.kind === 'literal' ? durationText(Number(ms.value)) : templateCode(ms)
 
 function commonNotes(program: Program, step: Step): readonly string[] {
   const effect = step.kind === 'uses' ? program.actions[step.uses]?.effect : undefined

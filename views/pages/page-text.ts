@@ -24,16 +24,16 @@ export function plainOf(template: Template): string {
 }
 
 /** Formats the source of a template as code. */
-export function codeOf(template: Template): string {
+export function templateCode(template: Template): string {
   if (template.kind === 'expression') return expressionCode(template.expression)
-  if (template.kind !== 'text') return code(asText(writtenOf(template)))
-  return code(piecesOf(template).map(written).join(''))
+  if (template.kind !== 'text') return inlineCode(asText(writtenOf(template)))
+  return inlineCode(piecesOf(template).map(written).join(''))
 }
 
-export const expressionCode = ({ source }: Expression): string => code(source)
+export const expressionCode = ({ source }: Expression): string => inlineCode(source)
 
 /** Formats a string as inline code. */
-export function code(text: string): string {
+export function inlineCode(text: string): string {
   const line = text.replace(/\s+/g, ' ').trim() || '""'
   const longest = Math.max(0, ...[...line.matchAll(/`+/g)].map(([ticks]) => ticks.length))
   const fence = '`'.repeat(longest + 1)
@@ -46,7 +46,11 @@ const escapedText = (text: string): string => text.replace(/[\\`*_[\]<>|]/g, '\\
 export const cell = (text: string): string => text.replaceAll('|', '\\|').replace(/\s+/g, ' ').trim()
 
 /** Returns the title of a step, using the `of` function to format templates. */
-export function titleOf(step: Step, actions: Program['actions'], of: (template: Template) => string): string {
+export function stepTitle(
+  step: Step,
+  actions: Program['actions'],
+  of: (template: Template) => string,
+): string {
   if (step.name !== undefined) return of(step.name)
   const text = (value: string) => of({ kind: 'literal', value })
   switch (step.kind) {

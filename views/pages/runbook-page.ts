@@ -1,7 +1,7 @@
 import { amountText } from '../../dsl/util/duration.ts'
 import { diagramOf } from './page-diagram.ts'
 import { stepsMarkdown } from './page-steps.ts'
-import { cell, code, codeOf, proseOf, shownInside, titleOf } from './page-text.ts'
+import { cell, inlineCode, templateCode, proseOf, shownInside, stepTitle } from './page-text.ts'
 import type { Effect, Program, Step } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 
@@ -75,18 +75,20 @@ function summaryOf(program: Program): string {
 
 function lockText({ effect, cluster, lock }: Program): string {
   if (lock !== undefined)
-    return 'name' in lock ? `the name ${codeOf(lock.name)}` : `the hosts ${codeOf(lock.hosts)}`
+    return 'name' in lock ? `the name ${templateCode(lock.name)}` : `the hosts ${templateCode(lock.hosts)}`
   if (effect === 'read') return 'none'
   return cluster === undefined
     ? 'the hosts that it changes, or its own name if there are none'
-    : codeOf(cluster)
+    : templateCode(cluster)
 }
 
 function quorumText({ quorum, steps, actions }: Program): string {
   if (quorum === 'kept') return 'a member is only stopped while the others form a healthy quorum'
   const lost = 'refused while any member has a leader or can serve a quorum read'
   const keeping = everyStep(steps).flatMap((step) =>
-    step.kind === 'call' && step.quorum === 'kept' && disrupts(step.steps, actions) ? [code(step.call)] : [],
+    step.kind === 'call' && step.quorum === 'kept' && disrupts(step.steps, actions)
+      ? [inlineCode(step.call)]
+      : [],
   )
   if (keeping.length === 0) return `lost; the run is ${lost}`
   return `kept by ${[...new Set(keeping)].join(' and ')}; the other disruptive steps assume a lost quorum and are ${lost}`
@@ -105,18 +107,19 @@ function commandOf({ name, inputs }: Program): string {
 
 function inputsTable({ inputs }: Program): string {
   const rows = Object.entries(inputs).map(
-    ([name, spec]) => `| ${code(name)} | ${typeText(spec)} | ${standard(spec)} | ${cell(spec.description)} |`,
+    ([name, spec]) =>
+      `| ${inlineCode(name)} | ${typeText(spec)} | ${standard(spec)} | ${cell(spec.description)} |`,
   )
   return rows.length === 0 ? '' : ['| input | type | default | |', '|---|---|---|---|', ...rows].join('\n')
 }
 
 function typeText(spec: InputSpec): string {
   const { type, values, min, max, pattern } = spec
-  if (values !== undefined) return cell(values.map(code).join(' or '))
+  if (values !== undefined) return cell(values.map(inlineCode).join(' or '))
   const bounds = [
     ...(min === undefined ? [] : [`at least ${amountText(type, min)}`]),
     ...(max === undefined ? [] : [`at most ${amountText(type, max)}`]),
-    ...(pattern === undefined ? [] : [`matches ${cell(code(pattern))}`]),
+    ...(pattern === undefined ? [] : [`matches ${cell(inlineCode(pattern))}`]),
   ]
   return [type, ...bounds].join(', ')
 }
@@ -124,8 +127,8 @@ function typeText(spec: InputSpec): string {
 function standard(spec: InputSpec): string {
   const { default: value, required } = spec
   if (value === undefined || value === null) return required ? 'required' : 'none'
-  if (typeof value === 'number') return code(amountText(spec.type, value))
-  return value === '' ? 'empty' : cell(code(typeof value === 'string' ? value : JSON.stringify(value)))
+  if (typeof value === 'number') return inlineCode(amountText(spec.type, value))
+  return value === '' ? 'empty' : cell(inlineCode(typeof value === 'string' ? value : JSON.stringify(value)))
 }
 
 function approvalsAndChecks({ steps, actions }: Program): string {
@@ -138,11 +141,11 @@ function approvalsAndChecks({ steps, actions }: Program): string {
       ? step.assert.map((condition) => `- ${proseOf(condition.else)}`)
       : []
   })
-  const skippable = all.filter((step) => step.skippable).map((step) => titleOf(step, actions, proseOf))
+  const skippable = all.filter((step) => step.skippable).map((step) => stepTitle(step, actions, proseOf))
   return [
     ...approvals.map(
       (step) =>
-        `The run asks for approval: ${proseOf(step.message) || `${titleOf(step, actions, proseOf)}.`}`,
+        `The run asks for approval: ${proseOf(step.message) || `${stepTitle(step, actions, proseOf)}.`}`,
     ),
     ...all.flatMap((step) =>
       step.kind === 'ask' ? [`The run asks for a value: ${proseOf(step.message)}`] : [],
@@ -158,11 +161,11 @@ function approvalsAndChecks({ steps, actions }: Program): string {
 function rollback({ steps, actions, effect }: Program): string {
   if (effect === 'read') return ''
   const all = everyStep(steps)
-  const undone = all.filter(({ undo }) => undo !== undefined).map((step) => titleOf(step, actions, proseOf))
+  const undone = all.filter(({ undo }) => undo !== undefined).map((step) => stepTitle(step, actions, proseOf))
   const noReturn = all.flatMap((step) =>
     step.noReturn === undefined
       ? []
-      : [`The point of no return is “${titleOf(step, actions, proseOf)}”: ${proseOf(step.noReturn)}`],
+      : [`The point of no return is “${stepTitle(step, actions, proseOf)}”: ${proseOf(step.noReturn)}`],
   )
   const called = new Set(all.flatMap((step) => (step.kind === 'call' && !step.part ? [step.call] : [])))
   return [
@@ -184,7 +187,7 @@ const legend =
 
 function outputsTable({ outputs }: Program): string {
   const rows = Object.entries(outputs).map(
-    ([name, template]) => `| ${code(name)} | ${cell(codeOf(template))} |`,
+    ([name, template]) => `| ${inlineCode(name)} | ${cell(templateCode(template))} |`,
   )
   return rows.length === 0 ? '' : ['| output | from |', '|---|---|', ...rows].join('\n')
 }

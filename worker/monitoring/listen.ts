@@ -11,7 +11,7 @@ export interface ListenerAnswer {
 }
 
 /** Serves GET and HEAD requests for these paths. Throws `ConfigurationError` if it cannot bind to the address. */
-export async function listen(
+export async function servePaths(
   { host, port }: WorkerAddress,
   pages: ReadonlyMap<string, () => Promise<ListenerAnswer>>,
 ) {

@@ -1,6 +1,6 @@
 import { DefaultLogger, type LogEntry, type Logger } from '@temporalio/worker'
 import { secrets } from '../../activities/common/redact/secrets.ts'
-import { oneLine, shortened } from '../../audit/report/visible.ts'
+import { visibleLine, truncatedWithCount } from '../../audit/report/visible.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 
 export type LogLevel = 'info' | 'warn' | 'error'
@@ -26,12 +26,12 @@ export const createLog =
   (level, whole, given) => {
     const time = new Date().toISOString()
     // Redact first: JSON escaping would hide a secret that contains a quote or a line break from the redactor.
-    const message = shortened(secrets.text(whole), longestMessage)
+    const message = truncatedWithCount(secrets.text(whole), longestMessage)
     const fields = given && secrets.json(given)
     if (format === 'json') return write(JSON.stringify({ time, level, message, ...fields }))
     if (fields === undefined) return write(message)
     const about = [fields.run, fields.step ?? fields.action].filter((part) => part !== undefined).join(' ')
-    write(oneLine(`${time} ${level.toUpperCase()} ${message}${about === '' ? '' : ` (${about})`}`))
+    write(visibleLine(`${time} ${level.toUpperCase()} ${message}${about === '' ? '' : ` (${about})`}`))
   }
 
 /** Long enough to list 200 inventory problems. */

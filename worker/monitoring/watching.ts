@@ -10,7 +10,7 @@ import type { Configuration, WorkerAddress } from '../settings/configuration.ts'
 import { continuousClusters, readWholeTimes } from '../steps/continuous-backup.ts'
 import { followRecord, type RecordFollower } from '../record/follow-record.ts'
 import { keepChecking, readiness, type WorkerHealth } from './health.ts'
-import { listen, type ListenerAnswer } from './listen.ts'
+import { servePaths, type ListenerAnswer } from './listen.ts'
 import type { WorkerLog } from './log.ts'
 import { measureHosts, measureRecord, measureSteps } from './measure.ts'
 import { createWorkerMetrics, type GaugedState } from './metrics.ts'
@@ -44,7 +44,7 @@ export async function startWatching(
     const text = await metrics.text(state)
     return { status: 200, text, type: 'text/plain; version=0.0.4; charset=utf-8' }
   }
-  const listener = await listen(
+  const listener = await servePaths(
     address,
     new Map([
       ['/healthz', async () => ({ status: 200, text: 'ok\n' })],

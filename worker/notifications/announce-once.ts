@@ -1,5 +1,5 @@
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
-import { asJson } from '../../audit/record/from-run.ts'
+import { toStoredJson } from '../../audit/record/from-run.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
 
@@ -15,7 +15,9 @@ export async function announceOnce(
       taskQueue,
       workflowId: `quorate-notice/${key}`,
       workflowIdReusePolicy: 'REJECT_DUPLICATE',
-      args: [{ activity: 'quorate.notify', queue: taskQueue, input: asJson(request), timeoutMs: 60_000 }],
+      args: [
+        { activity: 'quorate.notify', queue: taskQueue, input: toStoredJson(request), timeoutMs: 60_000 },
+      ],
     })
     .catch((error: unknown) => {
       if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error

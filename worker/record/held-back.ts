@@ -5,7 +5,7 @@ import { turns } from '../../activities/common/turns.ts'
 import { sha256 } from '../../audit/record/chain.ts'
 import type { NewEvent } from '../../audit/record/event.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import { jsonIn } from '../../activities/common/as-json.ts'
+import { tryParseJson } from '../../activities/common/as-json.ts'
 import { appendToFile, makeDirectory, removeFile } from '../../disk/durable.ts'
 import { isAlive } from '../../client/is-alive.ts'
 
@@ -139,5 +139,5 @@ async function leftBehind(directory: string) {
 /** A crash can leave an incomplete last line. That event was never acknowledged, so it is skipped. */
 function heldIn(line: string): Held | readonly [] {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- this module wrote the line
-  return (jsonIn(line) as Held | undefined) ?? []
+  return (tryParseJson(line) as Held | undefined) ?? []
 }

@@ -1,6 +1,6 @@
 import { activityInfo } from '@temporalio/activity'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
-import { eventHeader, programText, runBegan, evidenceEvent } from '../../audit/record/from-run.ts'
+import { eventHeader, programBlob, runBegan, evidenceEvent } from '../../audit/record/from-run.ts'
 import type { Admission } from '../admission/admit.ts'
 import type { EvidenceRequest, LoadedRun, LoadRequest, PlanPin } from '../../workflows/contract/run-api.ts'
 import type { WorkerParts } from '../parts.ts'
@@ -23,7 +23,7 @@ export async function recordBeginning(
   { environment: { record }, authority: { ledger } }: WorkerParts,
 ): Promise<LoadedRun> {
   try {
-    const program = await record.putBlob(programText(loaded))
+    const program = await record.putBlob(programBlob(loaded))
     const began = runBegan({ whose: run, loaded, program, at: new Date().toISOString(), reason, via })
     await record.append([began, ...events])
     if (events.length > 0) ledger.remember(run.key, [began, ...events], loaded.program)

@@ -25,7 +25,7 @@ export const leastHarm = (requirements: readonly Requirement[], isRepair: boolea
   ) ?? 'outage'
 
 /** True if a step with this impact needs an approval. `requirements` is undefined without a policy. */
-export const isRequired = (kind: HarmKind, requirements: readonly Requirement[] | undefined): boolean =>
+export const requiresApproval = (kind: HarmKind, requirements: readonly Requirement[] | undefined): boolean =>
   requirements !== undefined && isAtLeast(kind, leastHarm(requirements, false))
 
 /** Returns the subject of a question as structured data, or undefined if it has none. */

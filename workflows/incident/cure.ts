@@ -66,7 +66,7 @@ export type RemedyOutcome =
   { readonly kind: 'done' } | { readonly kind: 'refused' | 'failed'; readonly why: string }
 
 /** Starts a run from a plan. The run can outlive the incident. A failed run is returned as a result, not thrown. */
-export async function runRemedy(
+export async function startRemedy(
   { plan, planId }: PlannedRemedy,
   id: string,
   memo: RunMemo,

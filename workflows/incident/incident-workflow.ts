@@ -22,7 +22,7 @@ import { Incident } from './incident.ts'
 import { type IncidentEnd, outcomeKey } from './response.ts'
 import { alertsSignal, overSignal } from './alerts-workflow.ts'
 
-import { outputLines } from '../run/markdown-lines.ts'
+import { outputsMarkdown } from '../run/markdown-lines.ts'
 
 type LoadActivities = { readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun> }
 
@@ -108,7 +108,7 @@ async function finish(
   const outputs = { outcome: end.outcome, healthy, findings, runs, repeats }
   if (!repeats) await incident.board.tell('outcome', [`${session.title}:`, ...findings].join('\n'))
   incident.board.finish()
-  session.showOutputs(outputLines(outputs))
+  session.showOutputs(outputsMarkdown(outputs))
   const done = session.allSteps().filter(({ status }) => status === 'done').length
   const notNeeded = session.allSteps().length - done
   return session.result(incidentWorkflow, outputs, { done, skipped: 0, notNeeded, failed: 0 })

@@ -19,7 +19,7 @@ import { untilFree } from '../run/lock.ts'
 import { memoOf } from '../run/run-memo.ts'
 import type { RunSession } from '../run/run-session.ts'
 import { IncidentBoard } from './board.ts'
-import { type RemedyOutcome, planRemedy, type PlannedRemedy, runRemedy } from './cure.ts'
+import { type RemedyOutcome, planRemedy, type PlannedRemedy, startRemedy } from './cure.ts'
 import { type IncidentEnd, isSameRemedy, respondTo } from './response.ts'
 
 import { type Findings, firstApproval, handOverOf, proposalOf } from './proposal.ts'
@@ -320,7 +320,7 @@ export class Incident {
     this.runs.push(id)
     const run = async () => {
       void session.members
-        .follow(id, runRemedy(planned, id, { ...memo, reason, thread }))
+        .follow(id, startRemedy(planned, id, { ...memo, reason, thread }))
         .then((ended) => (end = ended))
       await condition(() => end !== undefined || session.cancelRequested)
       if (end === undefined)

@@ -47,7 +47,7 @@ export function outputsOf(
   callee: StepContext,
 ): { readonly output: Json; readonly note?: string } {
   const templates = step.output ? { whole: step.output } : step.outputs
-  const leftOut = Object.entries(templates).filter(([, template]) => isLeftOut(template, callee.scope))
+  const leftOut = Object.entries(templates).filter(([, template]) => readsSkippedStep(template, callee.scope))
   const { values, problem } = renderAll(templates, callee)
   const all = { ...Object.fromEntries(leftOut.map(([name]) => [name, null])), ...values }
   const note = Object.keys(all).length < Object.keys(templates).length ? problem : callee.scope.ended
@@ -55,7 +55,7 @@ export function outputsOf(
 }
 
 /** True if an output reads a step or variable that was skipped because of an `end` step. */
-export function isLeftOut(output: Template, scope: Scope): boolean {
+export function readsSkippedStep(output: Template, scope: Scope): boolean {
   if (scope.ended === undefined) return false
   const values = scope.values()
   return readsByTemplate(output).some((read) => {

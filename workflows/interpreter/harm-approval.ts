@@ -2,7 +2,7 @@ import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { holds, render } from '../../dsl/expression/expression.ts'
 import { areAccepted, codesOf } from '../../dsl/program/consequence.ts'
 import { consequencesOf } from './consequences.ts'
-import { isRequired, leastHarm, withRequirements } from '../decisions/requirements.ts'
+import { requiresApproval, leastHarm, withRequirements } from '../decisions/requirements.ts'
 import { covers, type Harm, harmIn, harmText } from '../../dsl/program/harm.ts'
 import type { ApproveStep, Step } from '../../dsl/program/program.ts'
 import { recordOf, type Values } from '../../dsl/util/json.ts'
@@ -59,7 +59,7 @@ export function isSettled(
       const harm = harmIn({ cluster: locked ?? '', kind })
       if (!harm)
         throw new StepFailure('failed', `${JSON.stringify(kind)} is not a valid value for covers.harm`)
-      return !isRequired(harm.kind, ports.policy?.requirements) || isApproved(harm) === true
+      return !requiresApproval(harm.kind, ports.policy?.requirements) || isApproved(harm) === true
     }
     if (!isApproved(harmOfStep(step, locked, scope.values()))) return false
     const consequences = consequencesOf(step, scope.values())

@@ -2,7 +2,7 @@ import { render } from '../../dsl/expression/expression.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
 import { Backward } from './backward.ts'
-import { isLeftOut } from './callee.ts'
+import { readsSkippedStep } from './callee.ts'
 import { failureOf, refused, RunCancelled } from './failure.ts'
 import { Forward } from './forward.ts'
 import { tooLongAtStart } from './loop-limits.ts'
@@ -100,7 +100,7 @@ function endWithOutputs(program: Program, scope: Scope, forward: Forward): RunEn
       outputs[name] = render(template, scope.values())
     } catch (error) {
       outputs[name] = null
-      if (isLeftOut(template, scope)) continue
+      if (readsSkippedStep(template, scope)) continue
       const message = `all steps completed, but output "${name}" could not be evaluated: ${messageOf(error)}`
       const failure = { kind: 'failed', message, step: '', summary: 'outputs' } as const
       return { kind: 'failed', failure, tally: forward.tally() }

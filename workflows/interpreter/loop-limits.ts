@@ -1,7 +1,7 @@
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { ForEachStep, Json, Step } from '../../dsl/program/program.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
-import { contextOf, itemsOf, type StepContext } from './step-context.ts'
+import { contextOf, loopItems, type StepContext } from './step-context.ts'
 
 const mostItems = 10_000
 /** The maximum total steps in a loop: steps per item × items × the item counts of all enclosing loops. */
@@ -42,7 +42,7 @@ export function tooLongAtStart(
 /** Returns a loop's items if they are known at the start. Ignores evaluation errors; the step reports them later. */
 function itemsAtStart(step: ForEachStep, { scope }: StepContext): readonly Json[] {
   if (step.forEach.roots.some((root) => root === 'steps' || root === 'vars')) return []
-  return orElse(() => itemsOf(step, scope.values()), [])
+  return orElse(() => loopItems(step, scope.values()), [])
 }
 
 const mostNames = 100

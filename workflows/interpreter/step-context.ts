@@ -70,7 +70,7 @@ export function partContext<Context extends StepContext>(
   return { ...context, path: `${context.path}/${part}`, key: `${context.key}/${part}` }
 }
 
-export function itemsOf({ forEach, batch }: ForEachStep, values: Values): readonly Json[] {
+export function loopItems({ forEach, batch }: ForEachStep, values: Values): readonly Json[] {
   const items = evaluate(forEach, values)
   if (!isJsonList(items))
     throw new StepFailure('failed', `forEach needs a list, but "${forEach.source}" is not one`)

@@ -1,6 +1,6 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
-import { titleOf } from '../../views/pages/page-text.ts'
+import { stepTitle } from '../../views/pages/page-text.ts'
 import type { Program, Step, Template, UsesStep } from '../../dsl/program/program.ts'
 import { isScript } from '../../dsl/util/argv-text.ts'
 import { oneLine } from '../../dsl/util/text.ts'
@@ -41,7 +41,7 @@ export function problemsText(
 }
 
 function titled(step: Step, actions: Actions, values: Values): string {
-  const title = titleOf(step, actions, (template) => renderText(template, values))
+  const title = stepTitle(step, actions, (template) => renderText(template, values))
   if (step.name !== undefined) return title
   if (step.kind === 'assert')
     return /(^|\/)assert-\d+$/.test(step.key) ? 'check the conditions' : `${title} ${lastOf(step.key)}`

@@ -2,7 +2,7 @@ import { holds } from '../../dsl/expression/expression.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
 import { foreseenCallee } from './callee.ts'
-import { itemsOf, type StepContext } from './step-context.ts'
+import { loopItems, type StepContext } from './step-context.ts'
 import { summaryOf } from './summary.ts'
 
 /** Lists the changes that a run will make next, as far as they can be told without running a step. */
@@ -55,7 +55,7 @@ function bodiesOf(step: Step, { now, sure, note }: Foresight): readonly Foresigh
   if (step.kind === 'call')
     return [{ now: foreseenCallee(step, now), sure: foreseenCallee(step, sure), note }]
   if (step.kind !== 'forEach') return [{ now, sure, note }]
-  const items = orElse(() => itemsOf(step, sure.scope.values()))
+  const items = orElse(() => loopItems(step, sure.scope.values()))
   if (items === undefined) return [{ now, sure, note: ` (for each ${step.as})` }]
   return items.map((item) => ({
     now: { ...now, scope: now.scope.with(step.as, item) },

@@ -21,7 +21,7 @@ import { overrideNote } from './override.ts'
 import { type LeafStep, Performer } from './perform.ts'
 import {
   contextOf,
-  itemsOf,
+  loopItems,
   iterations,
   concurrencyOf,
   partContext,
@@ -303,7 +303,7 @@ export class Walker {
       case 'parallel':
         return steps.map((one) => ({ steps: [one], context: { ...context, scope: context.scope.copy() } }))
       case 'forEach': {
-        const items = orStepFailure(() => itemsOf(step, context.scope.values()))
+        const items = orStepFailure(() => loopItems(step, context.scope.values()))
         orStepFailure(() => concurrencyOf(step, context.scope.values()))
         const tooLong = this.#run.ports.unlimited ? undefined : whyTooLong(step, items, context)
         if (tooLong !== undefined) throw refused('too-large', tooLong)

@@ -3,7 +3,7 @@ import {
   differencesOf,
   type ModelStanding,
   sameModel,
-  standingOf,
+  modelStanding,
 } from '../../dsl/inventory/cluster-model.ts'
 import { consequencesIn } from '../../dsl/program/consequence.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
@@ -40,7 +40,7 @@ export class PlanNotes {
   beginWith(model: ClusterModel | undefined): void {
     this.#before = model
     this.model = model
-    this.#lowest = model && standingOf(model)
+    this.#lowest = model && modelStanding(model)
   }
 
   /** True if no step so far changes the membership. In that case, the guards' current results are still valid. */
@@ -89,9 +89,9 @@ export class PlanNotes {
     summary: string,
   ): ModelStanding | undefined {
     if (this.model === undefined) return undefined
-    if (meanwhile !== undefined) this.#lower({ ...standingOf(meanwhile), step, summary })
+    if (meanwhile !== undefined) this.#lower({ ...modelStanding(meanwhile), step, summary })
     if (model === undefined) return undefined
-    const [was, standing] = [standingOf(this.model), standingOf(model)]
+    const [was, standing] = [modelStanding(this.model), modelStanding(model)]
     this.model = model
     if (was.margin === standing.margin && was.up === standing.up && was.voters === standing.voters)
       return undefined
@@ -130,7 +130,7 @@ export class PlanNotes {
       before: this.#before,
       after: this.model,
       differences: differencesOf(this.#before, this.model),
-      standing: standingOf(this.#before),
+      standing: modelStanding(this.#before),
       lowest: this.#lowest,
       unsure: [...this.#unsure],
     }

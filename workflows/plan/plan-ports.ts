@@ -4,7 +4,7 @@ import { defined, type Json } from '../../dsl/util/json.ts'
 import { actionErrorTypes, stepFailure } from '../run/activity-failure.ts'
 import type { PlanPorts, Preview, PreviewRequest } from '../contract/plan.ts'
 import type { RunIdentity } from '../contract/ports.ts'
-import { graceMs, requestOf } from '../run/temporal-ports.ts'
+import { graceMs, activityRequest } from '../run/temporal-ports.ts'
 
 /** Creates the ports for planning inside a Temporal workflow. Reads and previews run as activities. */
 export function planPorts(
@@ -14,7 +14,7 @@ export function planPorts(
   return {
     async read(call) {
       try {
-        return await scheduleActivity<Json>(call.action, [requestOf(identity, call)], {
+        return await scheduleActivity<Json>(call.action, [activityRequest(identity, call)], {
           summary: call.summary,
           startToCloseTimeout: call.timeoutMs + graceMs,
           heartbeatTimeout: heartbeatTimeoutMs,
@@ -29,7 +29,7 @@ export function planPorts(
       try {
         return await previewed(call.summary, {
           action: call.action,
-          request: requestOf(identity, call),
+          request: activityRequest(identity, call),
           ...defined({ model, recovery }),
           ...(unknown.length === 0 ? {} : { unknown }),
         })

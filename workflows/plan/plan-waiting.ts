@@ -15,7 +15,7 @@ import { orElse } from '../../dsl/util/attempt.ts'
 import { defined, mapValues, recordOf, type Values } from '../../dsl/util/json.ts'
 import { capitalized, isoTime, messageOf } from '../../dsl/util/text.ts'
 import { longForm, shortForm } from '../../views/run/consequences.ts'
-import { isRequired } from '../decisions/requirements.ts'
+import { requiresApproval } from '../decisions/requirements.ts'
 import { answerSpecOf, withEvidence } from '../interpreter/approval.ts'
 import { consequencesOf } from '../interpreter/consequences.ts'
 import { renderText, withoutBold } from '../interpreter/summary.ts'
@@ -62,12 +62,12 @@ export function noteWarnings({ notes }: PlanLines, step: ApproveStep, here: Plan
 }
 
 /** Predicts that a run will not ask, as `isSettled` in the interpreter decides. */
-export function isSettled(lines: PlanLines, step: ApproveStep, here: PlanContext): boolean {
+export function willNotAsk(lines: PlanLines, step: ApproveStep, here: PlanContext): boolean {
   const { approvals } = lines.notes
   const isApproved = (kind: HarmKind) => approvals.some(({ harm }) => harm && isAtLeast(harm.kind, kind))
   const named = step.whenRequired && predictTemplate(step.whenRequired, here)
   const required = harmKinds.find((kind) => named?.kind === 'value' && named.value === kind)
-  if (required) return !isRequired(required, lines.start.requirements) || isApproved(required)
+  if (required) return !requiresApproval(required, lines.start.requirements) || isApproved(required)
   const harm = predictHarm(lines, step, here)
   const codes = approvals.flatMap((before) => before.codes ?? [])
   if (!step.consequences || !harm || !isApproved(harm.kind) || codes.length === 0) return false

@@ -5,7 +5,7 @@ import { refused, StepFailure } from '../interpreter/failure.ts'
 import { hasBody } from '../interpreter/run.ts'
 import {
   contextOf,
-  itemsOf,
+  loopItems,
   iterations,
   concurrencyOf,
   partContext,
@@ -28,7 +28,7 @@ import {
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
 import { PlanNotes } from './plan-notes.ts'
 import { PlanSteps } from './plan-steps.ts'
-import { conditionToAsk, isSettled, noteWarnings, planQuestion, planWait } from './plan-waiting.ts'
+import { conditionToAsk, willNotAsk, noteWarnings, planQuestion, planWait } from './plan-waiting.ts'
 import { refusalText } from '../interpreter/preflight.ts'
 import { tooLongAtStart, whyTooLong } from '../interpreter/loop-limits.ts'
 import { summaryOf } from '../interpreter/summary.ts'
@@ -116,7 +116,7 @@ export class Planner {
     if (at.scope.ended !== undefined) return this.#lines.add(step, at, { certainty: 'sure' }, 'no')
     const here: PlanContext = at.doubts.get(mayHaveEnded) ? { ...at, happens: 'perhaps' } : at
     if (step.kind === 'approve') noteWarnings(this.#lines, step, here)
-    if (step.kind === 'approve' && isSettled(this.#lines, step, here))
+    if (step.kind === 'approve' && willNotAsk(this.#lines, step, here))
       return this.#lines.add(step, here, { certainty: 'sure' }, 'no')
     const condition = step.kind === 'approve' ? conditionToAsk(this.#lines, step, here) : step.if
     if (condition === undefined) return this.#withParts(step, here)
@@ -249,7 +249,7 @@ export class Planner {
         ? count
         : predictExpression(step.forEach, here, (values) => {
             concurrencyOf(step, values)
-            return itemsOf(step, values)
+            return loopItems(step, values)
           })
     if (items.kind === 'wrong') return this.#lines.addFailing(step, here, items)
     const message =

@@ -4,7 +4,7 @@ import { checkCallInputs } from '../interpreter/callee.ts'
 import { type InitialValues, Scope } from '../interpreter/scope.ts'
 import {
   contextOf,
-  itemsOf,
+  loopItems,
   iterations,
   partContext,
   rootContext,
@@ -87,7 +87,7 @@ function* visit(step: Step, here: Walking): Generator<StepAtStart> {
 function* each(step: ForEachStep, here: Walking): Generator<StepAtStart> {
   const items = step.until
     ? unknown
-    : predictExpression(step.forEach, here, (values) => itemsOf(step, values))
+    : predictExpression(step.forEach, here, (values) => loopItems(step, values))
   const outer = here.doubts.get(step.as)
   let isListed = items.kind === 'value'
   here.doubts.set(step.as, undefined)

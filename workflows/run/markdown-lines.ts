@@ -46,7 +46,7 @@ const blockOf = (written: string): string =>
     .join('\n')
 
 /** Renders the outputs of a run, up to 20 kB. */
-export function outputLines(outputs: Outputs): readonly string[] {
+export function outputsMarkdown(outputs: Outputs): readonly string[] {
   const all = paragraphsOf(resultLines(outputs))
   let size = 0
   const shown = all.filter((paragraph) => (size += paragraph.length) <= 20_000)

@@ -39,7 +39,7 @@ import { openSession } from './open-session.ts'
 import type { RunSession } from './run-session.ts'
 import { type HandOver, TemporalPorts } from './temporal-ports.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
-import { nextLines, outputLines } from './markdown-lines.ts'
+import { nextLines, outputsMarkdown } from './markdown-lines.ts'
 import type { DownMember } from '../../dsl/inventory/down-members.ts'
 
 /** The data that one execution of a run passes to the next. */
@@ -238,7 +238,7 @@ function handOverOf(
 function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd): RunResult {
   if (end.kind !== 'done') throw ending(session, end)
   session.showOutputs([
-    ...outputLines(session.figures.recovery ? withoutLossOutputs(end.outputs) : end.outputs),
+    ...outputsMarkdown(session.figures.recovery ? withoutLossOutputs(end.outputs) : end.outputs),
     ...(loaded.ui && cluster ? nextLines(end.outputs, cluster, loaded.ui, Date.now().toString(36)) : []),
   ])
   const { overrides, warnings } = session.status().view

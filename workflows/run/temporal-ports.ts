@@ -136,7 +136,7 @@ export class TemporalPorts implements Ports {
     const schedule = (): Promise<Json> =>
       scheduleActivity(
         call.action,
-        [requestOf(this.#session.identity, call, this.#loaded)],
+        [activityRequest(this.#session.identity, call, this.#loaded)],
         this.#activity(call, isRead),
       )
     const tracked = this.#session.members.track(call)
@@ -271,7 +271,7 @@ export class TemporalPorts implements Ports {
 }
 
 /** Builds the input for an action's activity. */
-export function requestOf(
+export function activityRequest(
   run: RunIdentity,
   call: ActionCall,
   { strictScripts }: Pick<LoadedRun, 'strictScripts'> = { strictScripts: true },

@@ -48,4 +48,5 @@ export interface SystemConnections {
 export type ObserverAt = (at?: string) => CommandObserver | undefined
 
 /** Joins the parts that the plugins have added to an interface. */
-export const joined = <Whole>(parts: readonly Partial<Whole>[]): Whole => Object.assign({}, ...parts)
+export const mergePluginParts = <Whole>(parts: readonly Partial<Whole>[]): Whole =>
+  Object.assign({}, ...parts)

@@ -13,7 +13,7 @@ import type {
 } from '../action/action.ts'
 import { runProgram } from '../../common/run-program.ts'
 import { asJson } from '../../common/as-json.ts'
-import { type Environment, joined } from '../action/environment.ts'
+import { type Environment, mergePluginParts } from '../action/environment.ts'
 import type { Refusal } from '../action/kind.ts'
 import {
   ActionError,
@@ -37,7 +37,7 @@ import {
   cancelledFailure,
   type OutageWait,
   outlastOutage,
-  stoppedFailure,
+  auditOutageFailure,
   waitingProgress,
 } from './outage.ts'
 
@@ -122,7 +122,7 @@ async function executeRecorded(execution: ActionExecution): Promise<Json> {
       const cause = record.causeOf(error)
       const interrupted = outageIn(cause)
       const known = interrupted
-        ? stoppedFailure(action.name, cause, record.touched)
+        ? auditOutageFailure(action.name, cause, record.touched)
         : classifyError(action, cause)
       outage = interrupted ?? (await record.failed(kinds[known.name], known))
       if (outage === undefined || outages >= mostOutages || isCancellation(known))
@@ -173,7 +173,7 @@ export async function awaitAdmission<Value>(
     )
   } catch (error) {
     attempt.signal.throwIfAborted()
-    if (outageIn(error)) throw toFailure(stoppedFailure(action.name, error, touched), true)
+    if (outageIn(error)) throw toFailure(auditOutageFailure(action.name, error, touched), true)
     throw error instanceof RefusedError ? toFailure(error) : error
   }
 }
@@ -361,7 +361,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
         },
       },
     },
-    ...joined(environment.connections.map((one) => one.clients(inventory, recorder))),
+    ...mergePluginParts(environment.connections.map((one) => one.clients(inventory, recorder))),
   }
   const onCommand = commandObserver(recorder, action)
   return completeContext(environment, own, { attempt: attempt.id, repeated, signal, onCommand })

@@ -42,7 +42,7 @@ export const waitingProgress = (auditOutage = 'It is not responding.'): Progress
 export const outageAdvice = 'Restore write access to the audit log, then retry'
 
 /** Returns the failure of a step that had to stop because of the audit log. `touched`: it may have made changes. */
-export function stoppedFailure(
+export function auditOutageFailure(
   name: string,
   cause: unknown,
   touched: boolean,

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import type { RunIdentity } from '../../../workflows/contract/ports.ts'
 import type { ActionContext } from '../action/action.ts'
-import { type Environment, joined } from '../action/environment.ts'
+import { type Environment, mergePluginParts } from '../action/environment.ts'
 import {
   type ChangeRecord,
   changeRecord,
@@ -56,7 +56,7 @@ export async function createReadingContext(
     http: async (asked) =>
       asked.reads ? environment.http(asked, signal) : stopAt(record, httpChange(asked)),
     files: previewFiles(record, environment.shared),
-    ...joined(environment.connections.map((one) => one.previewClients(inventory, record))),
+    ...mergePluginParts(environment.connections.map((one) => one.previewClients(inventory, record))),
   }
   return completeContext(environment, own, { signal }, (host) => share(previewHost(host, record)))
 }

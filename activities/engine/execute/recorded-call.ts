@@ -8,7 +8,7 @@ import { ActionError, refusalFields, RefusedError, UnknownOutcomeError } from '.
 import { attemptLog, type Recorded, createRecorder } from './recorder.ts'
 import { type RecordEntry, RecordError, whyOf } from '../action/record.ts'
 import { type Outage, outageIn } from '../../../dsl/util/outage.ts'
-import { outageAdvice, type OutageWait, outlastOutage, refusedMidway, stoppedFailure } from './outage.ts'
+import { outageAdvice, type OutageWait, outlastOutage, refusedMidway, auditOutageFailure } from './outage.ts'
 
 export interface ActionEnd {
   readonly name: 'action.done' | 'action.found'
@@ -77,7 +77,7 @@ export function recordedCall(call: Call) {
       const cause = finished ? error : (recorder.stopped ?? error)
       if (isResumedMidway && cause instanceof RefusedError) return refusedMidway(action.name, cause)
       const isLasting = cause instanceof RecordError && outageIn(cause) === undefined
-      return isLasting ? stoppedFailure(action.name, cause, log.touched) : cause
+      return isLasting ? auditOutageFailure(action.name, cause, log.touched) : cause
     },
     /** Records the start of an action that makes changes. Throws if the audit log cannot be written. */
     async begin() {
@@ -105,7 +105,7 @@ export function recordedCall(call: Call) {
       entry = log.entries()
       const interrupted = entry('record.interrupted', { failure: message })
       await outlast(() => around(() => log.write([interrupted]))).catch((error: unknown) => {
-        throw gaveUp ? stoppedFailure(action.name, error, log.touched) : error
+        throw gaveUp ? auditOutageFailure(action.name, error, log.touched) : error
       })
     },
     /** Records the output. Throws if the audit log cannot be written. */

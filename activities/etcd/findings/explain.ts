@@ -73,7 +73,7 @@ export interface FindingContext {
 
 const byCode: { readonly [Of in FindingCode]: { readonly say: (facts: EvidenceOf<Of>) => string } } = messages
 
-export function messageOf<Of extends FindingCode>({ code, evidence }: RuleFinding<Of>): string {
+export function findingMessage<Of extends FindingCode>({ code, evidence }: RuleFinding<Of>): string {
   return byCode[code].say(evidence).replace(/(?<![.?!]"?)$/, '.')
 }
 
@@ -87,7 +87,7 @@ export function explain(one: RuleFinding, setting: FindingContext): Finding {
     severity: one.upkeep ? 'upkeep' : 'urgent',
     member,
     host,
-    message: messageOf(one),
+    message: findingMessage(one),
     evidence: Object.entries(facts)
       .map(([fact, value = '']) => ({
         fact,

@@ -57,7 +57,7 @@ export function parseManifest(text: string, where: string): CopyManifest {
 }
 
 /** Lists an etcd directory, which is assumed to have few files. Throws the same errors as `parseManifest`. */
-export async function readManifest(host: RemoteHost, root: string): Promise<CopyManifest> {
+export async function listForCopy(host: RemoteHost, root: string): Promise<CopyManifest> {
   const where = `${root} on ${host.name}`
   const exited = await host.exec({ argv: manifestArgv(root), reads: true, privileged: true })
   if (exited.code !== 0) throw new ActionError(`Could not list ${where}: ${whyFailed(exited)}.`)

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { oneLine } from '../../../dsl/util/text.ts'
-import { jsonIn } from '../../common/as-json.ts'
+import { tryParseJson } from '../../common/as-json.ts'
 import { ActionError } from '../../common/failure.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
@@ -61,7 +61,7 @@ export async function callLeaseScript(
 export const marksIn = (printed: string, host: string): readonly Mark[] =>
   [...printed.matchAll(/^([\w-]{1,64})(\.lost)? (-?\d+) (.*)$/gm)].map(
     ([, key = '', lost, age, text = '']) => ({
-      ...(markedRun.safeParse(jsonIn(text)).data ?? markedRun.parse({})),
+      ...(markedRun.safeParse(tryParseJson(text)).data ?? markedRun.parse({})),
       key,
       host,
       ageMs: Number(age) * 1000,

@@ -24,7 +24,7 @@ export interface Probed {
 }
 
 /** Sends a request from a host to the given ports in parallel. */
-export async function probePorts(host: RemoteHost, ports: readonly Port[]): Promise<Probed> {
+export async function queryPorts(host: RemoteHost, ports: readonly Port[]): Promise<Probed> {
   const words = ports.flatMap(({ address, port }) => [address, String(port)])
   const exited = await host.exec({ reads: true, argv: ['sh', '-c', probeScript, 'sh', ...words] })
   if (exited.code !== 0)

@@ -6,7 +6,7 @@ import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError } from '../../common/failure.ts'
 import type { Route } from './race.ts'
 import { AfterMark } from './after-mark.ts'
-import { commandLine, type LoginShell, shellByAnswer, shellQuestion } from './login-shell.ts'
+import { loginCommandLine, type LoginShell, shellByAnswer, shellQuestion } from './login-shell.ts'
 import { type SshChannel, ChannelRefused, ConnectionLost, type Login } from './login.ts'
 import { type Dialled, relayArgv, relayOn } from './relay.ts'
 import type { Exited } from './remote-host.ts'
@@ -148,7 +148,7 @@ export class Connection {
   ): Promise<SshChannel> {
     const shell = await this.#loginShell()
     // Only the first process of a session can acquire a controlling terminal.
-    const line = needs ? commandLine(shell, sudoArgv(argv, needs), true) : commandLine(shell, argv)
+    const line = needs ? loginCommandLine(shell, sudoArgv(argv, needs), true) : loginCommandLine(shell, argv)
     this.#refuseTooLong(line)
     const channel = await start(line)
     if (needs) await this.#sudo.answer(channel, needs)
@@ -247,7 +247,7 @@ export class Connection {
       }
     }
     // A relay stays open, so it does not use a command slot.
-    const line = commandLine(await this.#loginShell(), relayArgv(address, port))
+    const line = loginCommandLine(await this.#loginShell(), relayArgv(address, port))
     const relayed = await relayOn(await this.#start(line), signal)
     if (!('cannot' in relayed)) return { route: 'relay', ...relayed }
     return {

@@ -1,6 +1,6 @@
 // SSH host certificates. Source: OpenSSH, PROTOCOL.certkeys.
 import { createPublicKey, type JsonWebKey, verify } from 'node:crypto'
-import { authoritiesFor, fingerprint, isRevoked, matchesPattern } from './known-hosts.ts'
+import { authoritiesFor, hostKeyFingerprint, isRevoked, matchesPattern } from './known-hosts.ts'
 import { encoded, WireReader } from './wire.ts'
 
 /** The key that a certificate vouches for, in SSH wire format, or the reason why the certificate was rejected. */
@@ -30,7 +30,7 @@ function whyInvalid(certificate: ReturnType<typeof parsed>, known: KnownAs, nowM
   if ([blob, key, authority].some((each) => isRevoked(knownHosts, address, port, each)))
     return 'its certificate or the CA has been revoked'
   if (!authoritiesFor(knownHosts, address, port).some((each) => each.equals(authority)))
-    return `its certificate was issued by a different CA, ${fingerprint(authority)}`
+    return `its certificate was issued by a different CA, ${hostKeyFingerprint(authority)}`
   if (!isSigned(certificate.signed, certificate.signature, authority))
     return 'its certificate signature is invalid or uses SHA-1'
   if (!certificate.isForHost) return 'its certificate is a user certificate, not a host certificate'

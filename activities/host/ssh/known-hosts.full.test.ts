@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import ssh2 from 'ssh2'
-import { fingerprint, judgeHostKey, knownHostName, knownKeys, knownKeyTypes } from './known-hosts.ts'
+import { hostKeyFingerprint, judgeHostKey, knownHostName, knownKeys, knownKeyTypes } from './known-hosts.ts'
 
 const blob = (text: string): Buffer => Buffer.from(text)
 const base64 = (text: string): string => blob(text).toString('base64')
@@ -49,7 +49,7 @@ test.each([
 test('the verdict for a changed key contains the expected key and its line', () => {
   expect(judgeHostKey(`# x\ndb1 ${two}`, 'db1', 22, blob('one'))).toEqual({
     kind: 'changed',
-    expected: [{ line: 2, fingerprint: `ecdsa-sha2-nistp256 ${fingerprint(blob('two'))}` }],
+    expected: [{ line: 2, fingerprint: `ecdsa-sha2-nistp256 ${hostKeyFingerprint(blob('two'))}` }],
   })
 })
 

@@ -40,7 +40,10 @@ export function judgeHostKey(file: string, address: string, port: number, key: B
   if (expected.length === 0) return { kind: 'absent' }
   return {
     kind: 'changed',
-    expected: expected.map(({ line, type, blob }) => ({ line, fingerprint: `${type} ${fingerprint(blob)}` })),
+    expected: expected.map(({ line, type, blob }) => ({
+      line,
+      fingerprint: `${type} ${hostKeyFingerprint(blob)}`,
+    })),
   }
 }
 
@@ -74,7 +77,7 @@ export const knownHostName = (address: string, port: number): string =>
   port === 22 ? address.toLowerCase() : `[${address.toLowerCase()}]:${port}`
 
 /** Returns `SHA256:…`, as `ssh-keygen -l` prints it. */
-export const fingerprint = (key: Buffer): string =>
+export const hostKeyFingerprint = (key: Buffer): string =>
   `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`
 
 /**

@@ -8,7 +8,7 @@ import { hasShell, hostileWords } from '../../../test/support/hostile-words.ts'
 import { fc } from '../../../test/support/properties.ts'
 import { AfterMark } from './after-mark.ts'
 import { createHosts, type Hosts } from './hosts.ts'
-import { commandLine, shellByAnswer, shellQuestion } from './login-shell.ts'
+import { loginCommandLine, shellByAnswer, shellQuestion } from './login-shell.ts'
 
 test.each([
   ['<\n\\\\>', 'posix'],
@@ -35,7 +35,7 @@ describe.each(shells)('%s', (shell) => {
   test('passes every argument unchanged', () => {
     fc.assert(
       fc.property(hostileWords, (argv) => {
-        const line = commandLine(kind, ['printf', '%s\\0', ...argv])
+        const line = loginCommandLine(kind, ['printf', '%s\\0', ...argv])
         expect(outputOf(line).split('\0').slice(0, -1)).toEqual(argv)
       }),
       { numRuns: 15 },
@@ -44,7 +44,7 @@ describe.each(shells)('%s', (shell) => {
 
   test('runs a long script', () => {
     const script = `${"x='a!b'\n".repeat(1000)}printf %s "$x"`
-    const line = commandLine(kind, ['sh', '-c', script])
+    const line = loginCommandLine(kind, ['sh', '-c', script])
     expect(outputOf(line)).toBe('a!b')
   })
 })

@@ -17,7 +17,7 @@ export const shellQuestion = `printf %s '${sample}'`
 export const shellByAnswer = (stdout: string): LoginShell => (stdout.includes(sample) ? 'posix' : 'other')
 
 /** Returns the command line that runs `argv` in a login shell. Read its output through `AfterMark`. */
-export function commandLine(shell: LoginShell, argv: readonly string[], replacesShell = false): string {
+export function loginCommandLine(shell: LoginShell, argv: readonly string[], replacesShell = false): string {
   const line = `${printMark}${replacesShell ? 'exec ' : ''}${shellCommand(argv)}`
   return shell === 'posix' ? line : throughSh(line)
 }

@@ -10,7 +10,13 @@ import type { Connection } from './connection.ts'
 import { fetchCertificate, hostKeyAlgorithms } from './fetch-certificate.ts'
 import { type CertifiedKey, judgeHostCertificate } from './host-certificate.ts'
 import { ChannelRefused, type ConnectSettings, Login, LoginRefused } from './login.ts'
-import { authoritiesFor, fingerprint, judgeHostKey, knownHostName, knownKeyTypes } from './known-hosts.ts'
+import {
+  authoritiesFor,
+  hostKeyFingerprint,
+  judgeHostKey,
+  knownHostName,
+  knownKeyTypes,
+} from './known-hosts.ts'
 import { describeHost } from './ssh-words.ts'
 import { unreadable, type UserKeys, userKeys } from './user-keys.ts'
 import { WireReader } from './wire.ts'
@@ -225,7 +231,7 @@ const keyAddress = ({ address, ssh }: Host): string => ssh.keyOf ?? address
 function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: Buffer): Error | undefined {
   if (certified && 'key' in certified && certified.key.equals(key)) return undefined
   const verdict = judgeHostKey(knownHosts, keyAddress(host), host.ssh.port, key)
-  const shown = `Host ${describeHost(host)} presented the key ${fingerprint(key)}`
+  const shown = `Host ${describeHost(host)} presented the key ${hostKeyFingerprint(key)}`
   const file = host.ssh.knownHosts
   const untrusted = (message: string) => new RefusedError(message, { code: 'host-key-untrusted' })
   switch (verdict.kind) {

@@ -4,7 +4,7 @@ import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { createHosts, type Hosts } from './hosts.ts'
 import type { RemoteHost } from './remote-host.ts'
-import { pipeTo, readBytes, readOutput } from './streams.ts'
+import { pipeTo, readBytes, streamOutput } from './streams.ts'
 
 let lab: HostsFixture
 let hosts: Hosts
@@ -53,14 +53,14 @@ test('output that breaks off is no output that has ended', async () => {
   hosts = createHosts(lab.inventory)
   const reading = async () => {
     let dropping: Promise<unknown> | undefined
-    for await (const _ of readOutput(hosts.host('a'), endless, 'it', signal))
+    for await (const _ of streamOutput(hosts.host('a'), endless, 'it', signal))
       dropping ??= lab.processes['a']?.dropConnections()
   }
   await expect(reading()).rejects.toMatchObject({ name: 'UnknownOutcomeError' })
 })
 
 async function pipeBetween(from: RemoteHost, to: RemoteHost, write: readonly string[]) {
-  const read = Readable.from(readOutput(from, endless, 'it', signal)).on('error', () => {})
+  const read = Readable.from(streamOutput(from, endless, 'it', signal)).on('error', () => {})
   return pipeTo(to, 'it', write, () => read, signal).finally(() => read.destroy())
 }
 

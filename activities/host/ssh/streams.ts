@@ -35,7 +35,7 @@ export async function readBytes(
 /**
  * Streams the output of a read-only command. `what` describes it in errors. Throws `ActionError` if the command fails.
  */
-export async function* readOutput(
+export async function* streamOutput(
   host: RemoteHost,
   argv: readonly string[],
   what: string,

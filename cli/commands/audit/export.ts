@@ -3,7 +3,7 @@ import type { Archive } from '../../../audit/record/archive.ts'
 import type { Checkpoint } from '../../../audit/record/store.ts'
 import { type Command, UsageError, exitCodes } from '../../command.ts'
 import { recordFlag, withRecord } from '../../record.ts'
-import { checkRun, installedTrust, reportChecked } from '../../trust.ts'
+import { checkRunWithTrust, installedTrust, reportChecked } from '../../trust.ts'
 
 export const exportCommand: Command = {
   name: 'audit export',
@@ -39,7 +39,7 @@ Runs that were tampered with are reported on stderr, and the exit code is 1.`,
           for await (const line of eventLines(store, checkpoint, from)) terminal.out(line)
           terminal.out(`{"checkpoint":${text},"hash":"${hash}","signature":"${signature}"}`)
           after = n
-          const checked = await checkRun(store, run, trust)
+          const checked = await checkRunWithTrust(store, run, trust)
           if (checked.hasUnknownKey && isKeyReported) continue
           isKeyReported ||= checked.hasUnknownKey
           if (reportChecked(invocation, trust, checked) !== exitCodes.done) changed = true

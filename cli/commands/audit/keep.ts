@@ -1,7 +1,7 @@
 import type { RunRow } from '../../../audit/record/store.ts'
 import { type Command, type Invocation, UsageError } from '../../command.ts'
 import { currentUser } from '../../identity.ts'
-import { durationOf } from '../../flag-values.ts'
+import { parseDurationFlag } from '../../flag-values.ts'
 import { findRecorded, recordFlag, openSealKeyForCommand, withRecord } from '../../record.ts'
 import { counted } from '../../../audit/report/times.ts'
 
@@ -60,7 +60,7 @@ still passes and lists what was removed, when and by whom. Active runs and runs 
     const [age, names, reason] = [flags.text('older-than'), flags.texts('run'), flags.text('reason')]
     if ((age === undefined) === (names.length === 0))
       throw new UsageError('Select runs with either --older-than 400d or --run RUN.')
-    const olderThanMs = age === undefined ? 0 : durationOf('--older-than', age)
+    const olderThanMs = age === undefined ? 0 : parseDurationFlag('--older-than', age)
     if (reason === undefined && age === undefined) throw new UsageError('--run requires --reason.')
     const write = flags.on('yes')
     const { removeRuns } = await import('../../../audit/verify/retention.ts')

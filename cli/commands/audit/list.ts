@@ -5,7 +5,7 @@ import type { RunQuery } from '../../../audit/record/store.ts'
 import { recoveryInShort } from '../../../views/recovery.ts'
 import { elapsed, momentText } from '../../../dsl/util/duration.ts'
 import { type Command, type Flags, unknownName, type Invocation, UsageError } from '../../command.ts'
-import { limitOf, momentOf } from '../../flag-values.ts'
+import { limitOf, parseTimeFlag } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { type CheckedRuns, installedTrust, reportChecked } from '../../trust.ts'
 import { availableWidth, table } from '../../view/table.ts'
@@ -126,8 +126,8 @@ function queryOf(flags: Flags): RunQuery {
     cluster: flags.text('cluster'),
     person: flags.text('by'),
     outcome,
-    sinceMs: momentOf('since', flags.text('since')),
-    untilMs: momentOf('until', flags.text('until')),
+    sinceMs: parseTimeFlag('since', flags.text('since')),
+    untilMs: parseTimeFlag('until', flags.text('until')),
   }
 }
 

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
 import { type Command, unknownName, NotInAuditLog, UsageError } from '../../command.ts'
 import { findRecorded, recordFlag, withRecord } from '../../record.ts'
-import { checkedOf, checkRun, reportChecked } from '../../trust.ts'
+import { checkedOf, checkRunWithTrust, reportChecked } from '../../trust.ts'
 import { trustFlags, readTrust } from './verify.ts'
 import type { Terminal } from '../../view/terminal.ts'
 import { overwriteFile } from '../../../disk/durable.ts'
@@ -35,7 +35,7 @@ to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1
       const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
       if (format === 'bundle') {
         await bundle(store, run, flags.text('out') ?? fileOf(workflow, 'quorate-audit'), terminal)
-        return reportChecked(invocation, trust, await checkRun(store, run, trust))
+        return reportChecked(invocation, trust, await checkRunWithTrust(store, run, trust))
       }
       const { reportFormats } = await import('../../../audit/report/formats.ts')
       const { readReport } = await import('../../../audit/report/build.ts')

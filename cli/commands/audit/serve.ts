@@ -1,4 +1,4 @@
-import { codeOf } from '../../../audit/record/failure.ts'
+import { storeErrorCode } from '../../../audit/record/failure.ts'
 import type { MaySee } from '../../../audit/site/site.ts'
 import { canonicalName } from '../../../dsl/policy/person.ts'
 import { incidentWorkflow } from '../../../dsl/program/incident.ts'
@@ -95,7 +95,7 @@ export function portOf(flags: Flags, preset: number): number {
 }
 
 export function listenError(error: unknown, port: number): unknown {
-  const code = codeOf(error)
+  const code = storeErrorCode(error)
   if (code === 'EADDRINUSE')
     return new UsageError(
       `Port ${port} is in use. Choose another with --port, or use --port 0 to pick a free one.`,

@@ -1,10 +1,10 @@
-import { commandText } from '../../../audit/report/lines.ts'
+import { recordedCallText } from '../../../audit/report/lines.ts'
 import { visible } from '../../../audit/report/visible.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { AuditEvent, Output } from '../../../audit/record/event.ts'
 import { type Command, type Invocation, unknownName } from '../../command.ts'
 import { findRecorded, recordFlag, withRecord } from '../../record.ts'
-import { checkRun, installedTrust, reportChecked } from '../../trust.ts'
+import { checkRunWithTrust, installedTrust, reportChecked } from '../../trust.ts'
 import { plainLine, styled } from '../../view/terminal.ts'
 import { outcomeLabel } from '../../../audit/report/words.ts'
 import { elapsed } from '../../../dsl/util/duration.ts'
@@ -31,7 +31,7 @@ export const show: Command = {
       if (flags.on('json')) for await (const { text } of events) terminal.out(text)
       else await printEvents(events, invocation).then(() => printSummary(store, run, invocation))
       const trust = installedTrust(invocation)
-      return reportChecked(invocation, trust, await checkRun(store, run, trust))
+      return reportChecked(invocation, trust, await checkRunWithTrust(store, run, trust))
     }),
 }
 
@@ -92,7 +92,7 @@ function commandLines({ data }: AuditEvent): readonly string[] {
   if (!('argv' in data)) return []
   const outputs =
     'stdout' in data ? [outputText('stdout', data.stdout), outputText('stderr', data.stderr)] : []
-  return visible([`$ ${commandText(data)}`, ...outputs.filter(Boolean)].join('\n')).split('\n')
+  return visible([`$ ${recordedCallText(data)}`, ...outputs.filter(Boolean)].join('\n')).split('\n')
 }
 
 const outputText = (name: string, { head, tail, bytes }: Output): string =>

@@ -1,7 +1,7 @@
 import type { CutOptions } from '../../../lab/hosts/faults.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { type Command, type Flags, unknownName, UsageError } from '../../command.ts'
-import { directoryFlag, listIn, findRunningLab } from './running-lab.ts'
+import { directoryFlag, splitCommas, findRunningLab } from './running-lab.ts'
 import { own } from '../../../dsl/util/json.ts'
 import { choiceOf } from '../../flag-values.ts'
 
@@ -69,7 +69,7 @@ const faults: Readonly<Record<string, Inject>> = {
 }
 
 function cutOptions(lab: HostsLab, flags: Flags): CutOptions {
-  const from = listIn(flags.text('from'))
+  const from = splitCommas(flags.text('from'))
   for (const name of from) if (name !== 'worker') requireHost(lab, name)
   const direction = flags.text('direction')
   const ports = flags.texts('port').map(Number)

@@ -5,7 +5,7 @@ import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import type { Command, Invocation } from '../../command.ts'
 import { availableWidth, table } from '../../view/table.ts'
 import { fault } from './fault.ts'
-import { directoryFlag, directoryOf, listIn, findRunningLab } from './running-lab.ts'
+import { directoryFlag, labDirectory, splitCommas, findRunningLab } from './running-lab.ts'
 import { shell } from './shell.ts'
 import { choiceOf, integerOf } from '../../flag-values.ts'
 
@@ -62,19 +62,19 @@ to each other, logins print a banner, and etcd has a dedicated disk.`,
   },
   async run(invocation) {
     const { flags, terminal } = invocation
-    const directory = directoryOf(invocation)
+    const directory = labDirectory(invocation)
     const startedMs = Date.now()
-    const kinds = listIn(flags.text('with')).map((word) => choiceOf('--with', word, hostKinds))
+    const kinds = splitCommas(flags.text('with')).map((word) => choiceOf('--with', word, hostKinds))
     const [version, versions, spares] = [flags.text('version'), flags.text('versions'), flags.text('spares')]
     const options = {
       kubeadm: kinds.includes('kubeadm') || kinds.includes('controllers'),
       controllers: kinds.includes('controllers'),
       ...defined({ version }),
-      ...(versions !== undefined && { versions: listIn(versions) }),
+      ...(versions !== undefined && { versions: splitCommas(versions) }),
       members: integerOf('--members', flags.text('members') ?? '3', 1, MOST_HOSTS),
       ...(spares !== undefined && { spares: integerOf('--spares', spares, 0, MOST_HOSTS) }),
       extras: kinds.filter((kind) => kind !== 'kubeadm' && kind !== 'controllers'),
-      packages: listIn(flags.text('packages')),
+      packages: splitCommas(flags.text('packages')),
       tls: !flags.on('no-tls'),
       ipv6: flags.on('ipv6'),
       company: flags.on('company'),
@@ -107,7 +107,7 @@ const down: Command = {
     const { requireHostsLab } = await import('../../../lab/hosts/requirements.ts')
     requireHostsLab()
     const { runningLabs, endLab, sweepDeadLabs } = await import('../../../lab/hosts/registry.ts')
-    const directory = directoryOf(invocation)
+    const directory = labDirectory(invocation)
     const swept = await sweepDeadLabs()
     const chosen = runningLabs().filter((lab) => flags.on('all') || lab.directory === directory)
     for (const { number } of chosen) await endLab(number)

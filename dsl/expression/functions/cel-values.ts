@@ -1,6 +1,7 @@
 import { cached } from '../../util/cached.ts'
 import { isJsonList, isRecord, type Json } from '../../util/json.ts'
-import { entriesOf, grouped, limits } from './work.ts'
+import { mapEntries, limits } from './work.ts'
+import { grouped } from '../../util/duration.ts'
 
 /** A value inside cel-js. Objects become Maps, so that keys such as `constructor` have no special meaning. */
 export type CelValue =
@@ -81,7 +82,7 @@ export function fromCel(value: unknown, left: { parts: number; characters: numbe
   if (Array.isArray(value)) return value.map((item) => fromCel(item, left))
   if (!(value instanceof Map) && !(isRecord(value) && Object.getPrototypeOf(value) === Object.prototype))
     throw new Error('its value is not a string, number, bool, list or map')
-  const entries = entriesOf(value).map(([key, item]) => [String(key), fromCel(item, left)] as const)
+  const entries = mapEntries(value).map(([key, item]) => [String(key), fromCel(item, left)] as const)
   left.characters -= entries.reduce((sum, [key]) => sum + key.length, 0)
   return Object.fromEntries(entries)
 }

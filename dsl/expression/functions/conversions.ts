@@ -3,7 +3,7 @@ import type { Json } from '../../util/json.ts'
 import { allDoubles, doubleTree, fromCel, toCel, type DoubleTree } from './cel-values.ts'
 import { limits, spend, spendOn } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
-import { fitting } from './texts.ts'
+import { reservedText } from './texts.ts'
 
 export const conversions: readonly FunctionSpec[] = [
   {
@@ -50,7 +50,7 @@ export const conversions: readonly FunctionSpec[] = [
     signatures: ['toJson(dyn): string'],
     does: 'Serializes the value as single-line JSON.',
     examples: [['toJson({"name": "a", "ports": [80]})', '{"name":"a","ports":[80]}']],
-    run: (value: unknown) => fitting(JSON.stringify(fromCel(value))),
+    run: (value: unknown) => reservedText(JSON.stringify(fromCel(value))),
     cost: (values) => spendOn(values, 10),
   },
   {
@@ -79,7 +79,7 @@ export const conversions: readonly FunctionSpec[] = [
     does: 'Encodes bytes as Base64.',
     examples: [['bytes("hello").base64()', 'aGVsbG8=']],
     // The cel-js implementations of this function and the next need globals that Temporal's sandbox lacks.
-    instead: ([bytes]) => fitting(base64(bytesOf(bytes))),
+    instead: ([bytes]) => reservedText(base64(bytesOf(bytes))),
   },
   {
     signatures: ['bytes.json(): map'],

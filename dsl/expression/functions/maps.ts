@@ -1,4 +1,4 @@
-import { entriesOf, spend } from './work.ts'
+import { mapEntries, spend } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
 import { compare } from './order.ts'
 
@@ -43,7 +43,7 @@ export const maps: readonly FunctionSpec[] = [
 function sortedEntries(map: unknown, name: string): readonly (readonly [unknown, unknown])[] {
   if (typeof map !== 'object' || map === null || Array.isArray(map))
     throw new Error(`"${name}" requires a map`)
-  const entries = entriesOf(map)
+  const entries = mapEntries(map)
   spend(4 * entries.length)
   return entries.toSorted(([a], [b]) => compare(a, b))
 }

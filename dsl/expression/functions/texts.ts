@@ -108,14 +108,14 @@ export const texts: readonly FunctionSpec[] = [
     signatures: ['urlEncode(string): string'],
     does: 'Percent-encodes the string for use as a URL path segment or query value.',
     examples: [['urlEncode("/mnt/a&b #1")', '%2Fmnt%2Fa%26b%20%231']],
-    run: (text: string) => fitting(encodeURIComponent(text)),
+    run: (text: string) => reservedText(encodeURIComponent(text)),
     cost: spendOnCharacters,
   },
   {
     signatures: ['shellQuote(string): string'],
     does: 'Quotes the string as a single POSIX shell word, for use in a file or in a command that a user copies. Items in a `run` list do not need quoting.',
     examples: [['shellQuote("a b")', "'a b'"]],
-    run: (text: string) => fitting(`'${text.replaceAll("'", String.raw`'\''`)}'`),
+    run: (text: string) => reservedText(`'${text.replaceAll("'", String.raw`'\''`)}'`),
     cost: spendOnCharacters,
   },
 ]
@@ -126,7 +126,7 @@ export function spendOnCharacters([text]: readonly unknown[]): void {
   spend(lengthOf(text))
 }
 
-export function fitting(text: string): string {
+export function reservedText(text: string): string {
   reserveText(text.length)
   return text
 }

@@ -2,7 +2,7 @@ import { Duration } from '@marcbachmann/cel-js/evaluator'
 import { durationText } from '../../util/duration.ts'
 import { spend } from './work.ts'
 import type { FunctionSpec } from './function-spec.ts'
-import { fitting, lengthOf } from './texts.ts'
+import { reservedText, lengthOf } from './texts.ts'
 
 const time = 'google.protobuf.Timestamp'
 const span = 'google.protobuf.Duration'
@@ -81,7 +81,7 @@ export const times: readonly FunctionSpec[] = [
 
 function formatted(at: Date, layout: string): string {
   const parts = at.toISOString().split(/[-T:.]/)
-  return fitting(
+  return reservedText(
     layout.replace(/%(.?)/gs, (whole, letter: string) => {
       const part = letter === '%' ? '%' : parts[['Y', 'm', 'd', 'H', 'M', 'S'].indexOf(letter)]
       if (part === undefined)

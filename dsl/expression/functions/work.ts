@@ -1,3 +1,5 @@
+import { grouped } from '../../util/duration.ts'
+
 /** Limits for one evaluation. Work is counted rather than timed, so that a workflow replays with the same result. */
 export const limits = {
   /** Enough for two nested loops over 1,000 items with several comparisons. */
@@ -56,7 +58,7 @@ function partsOfMap(map: object): readonly unknown[] {
 }
 
 /** Returns the entries of a map, which is a `Map` or, for a literal in the expression, a plain object. */
-export const entriesOf = (map: object): readonly (readonly [unknown, unknown])[] =>
+export const mapEntries = (map: object): readonly (readonly [unknown, unknown])[] =>
   map instanceof Map ? [...map] : Object.entries(map)
 
 export function reserveText(characters: number): void {
@@ -69,6 +71,3 @@ export function reserveList(items: number): void {
   if (items > limits.parts) throw new Error(`it builds a list of more than ${grouped(limits.parts)} items`)
   spend(items)
 }
-
-/** Formats a number as `10,000`, regardless of locale. */
-export const grouped = (count: number): string => String(count).replace(/\B(?=(?:\d{3})+$)/g, ',')

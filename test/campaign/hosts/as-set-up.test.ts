@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { portRules } from '../../../activities/etcd/applications/clients/nftables.ts'
 import { type Inspection, inspection } from '../../../activities/etcd/quorum/status/inspection.ts'
-import { checkInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import { serviceManager } from '../../../activities/etcd/access/managers/manager.ts'
 import type { Inventory, SshSettings } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
@@ -87,7 +87,7 @@ describeOnHosts('hosts with an unusual configuration', () => {
     changes['h5'] = { sudo: false }
     const check = actingOn(lab.inventory, asChanged)
     try {
-      const { differences: found } = await checkInventory(check.environment, 'demo')
+      const { differences: found } = await compareWithInventory(check.environment, 'demo')
       expect(found.filter(({ hint }) => hint.includes('KillExcludeUsers')).map(({ where }) => where)).toEqual(
         ['h5'],
       )

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
-import { checkInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
@@ -65,7 +65,7 @@ describeOnHosts('`quorate inventory discover`', () => {
   async function differences(cluster: string): Promise<readonly string[]> {
     const { environment } = actingOn(file)
     try {
-      const { differences: found } = await checkInventory(environment, cluster)
+      const { differences: found } = await compareWithInventory(environment, cluster)
       return found.map(({ where, expected, seen }) => `${where}: ${expected}; ${seen}`)
     } finally {
       await environment.close()

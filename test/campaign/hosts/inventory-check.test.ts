@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { checkInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
@@ -27,7 +27,7 @@ describeOnHosts('`quorate inventory check`', () => {
   ): Promise<readonly string[]> {
     const { environment } = actingOn(lab.inventory, (inventory) => withDemo(inventory, change))
     try {
-      const { differences: found } = await checkInventory(environment, 'demo')
+      const { differences: found } = await compareWithInventory(environment, 'demo')
       return found.map(({ where, expected, seen }) => `${where}: ${expected}; ${seen}`)
     } finally {
       await environment.close()

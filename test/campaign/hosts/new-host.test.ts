@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { shellScript } from '../../../activities/common/shell-script.ts'
-import { checkInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
@@ -47,7 +47,7 @@ describeOnHosts('a host that receives a member', () => {
 
   test('etcd 3.6 without etcdutl differs from the inventory', async () => {
     await sh('h2', 'mv /opt/etcd/current/etcdutl /root')
-    const { differences } = await checkInventory(acting.environment, 'demo')
+    const { differences } = await compareWithInventory(acting.environment, 'demo')
     await sh('h2', 'mv /root/etcdutl /opt/etcd/current')
     expect(differences).toMatchObject([{ where: 'h2', expected: '/opt/etcd/current/etcdutl' }])
   })

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { clusterNamed } from '../../../activities/common/look-up.ts'
-import { checkInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { sealHosts } from '../../../lab/hosts/seal.ts'
@@ -164,7 +164,7 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
     expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/was\s+written/) })
     const own = actingOn(file)
     try {
-      expect((await checkInventory(own.environment, 'demo')).differences).toEqual([])
+      expect((await compareWithInventory(own.environment, 'demo')).differences).toEqual([])
       await own.act('service.restart', { host: 'h5-m3' })
       await eventually(async () =>
         expect(await own.act('etcd.inspect')).toMatchObject({ healthy: true, voters: 3 }),

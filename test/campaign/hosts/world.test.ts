@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { checkInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import { actingOn } from '../../hosts/acting.ts'
 import { liveEndpoints, manyWrites, whileWriting } from '../../support/world.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
@@ -16,7 +16,7 @@ describeOnHosts('a world on real hosts', () => {
   test('its inventory has no difference from the hosts', async () => {
     const { environment } = actingOn(world.lab.inventory)
     try {
-      expect((await checkInventory(environment, 'demo')).differences).toEqual([])
+      expect((await compareWithInventory(environment, 'demo')).differences).toEqual([])
     } finally {
       await environment.close()
     }

@@ -1,8 +1,8 @@
 import { eventNames } from '../../../audit/record/events-page.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { AuditEvent } from '../../../audit/record/event.ts'
-import { asJson } from '../../../audit/record/from-run.ts'
-import { entriesOf } from '../../../audit/report/lines.ts'
+import { toStoredJson } from '../../../audit/record/from-run.ts'
+import { jsonEntries } from '../../../audit/report/lines.ts'
 import { replacedMember } from './record.ts'
 
 /** Strings that try to mislead a reader or the reader's browser. */
@@ -48,7 +48,7 @@ export function hostileRun(): readonly AuditEvent[] {
     if (Array.isArray(value)) return value.map((item: Json) => replaced(item, key))
     if (typeof value !== 'object' || value === null) return value
     return Object.fromEntries(
-      entriesOf(value).map(([name, one]) => [openMaps.has(key) ? hostile() : name, replaced(one, name)]),
+      jsonEntries(value).map(([name, one]) => [openMaps.has(key) ? hostile() : name, replaced(one, name)]),
     )
   }
   const steps = new Map<string, string>()
@@ -70,7 +70,7 @@ export function hostileRun(): readonly AuditEvent[] {
       summary: named(summary),
       action: named(action),
       host: named(host),
-      data: replaced(asJson(data), ''),
+      data: replaced(toStoredJson(data), ''),
     } as unknown as AuditEvent
   })
 }

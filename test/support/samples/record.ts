@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Json } from '../../../dsl/program/program.ts'
-import { entriesOf } from '../../../audit/report/lines.ts'
+import { jsonEntries } from '../../../audit/report/lines.ts'
 import type { AuditEvent, EventData, EventName, Output, RunOutcome } from '../../../audit/record/event.ts'
 
 /** Realistic events, for tests and for trying out reports without a cluster. */
@@ -280,7 +280,7 @@ export function tellEvidence(
   entry: Json,
 ): void {
   const at = new Date(story.nowMs()).toISOString()
-  story.tell(name, {}, { entry: { ...Object.fromEntries(entriesOf(entry)), at } })
+  story.tell(name, {}, { entry: { ...Object.fromEntries(jsonEntries(entry)), at } })
 }
 
 export function ended(story: Story, startedMs: number, outcome: RunOutcome, message: string): void {

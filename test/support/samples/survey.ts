@@ -1,6 +1,6 @@
 import { unasked } from '../../../activities/etcd/quorum/guards/quorum-lost.ts'
 import { judgeLog } from '../../../activities/etcd/access/managers/exit-cause.ts'
-import { quorumOf, summaryOf } from '../../../activities/etcd/quorum/status/assess.ts'
+import { quorumOf, summarizeMembers } from '../../../activities/etcd/quorum/status/assess.ts'
 import type { Inspection, MemberView } from '../../../activities/etcd/quorum/status/inspection.ts'
 import {
   type NetworkPath,
@@ -115,7 +115,7 @@ export function sampleSurvey(sample: Sample = {}): Observation {
 }
 
 function pickQuorum(members: readonly MemberView[], voters: number) {
-  const { quorumLives, quorumWhy, strays } = summaryOf(members, voters)
+  const { quorumLives, quorumWhy, strays } = summarizeMembers(members, voters)
   return { quorumLives, quorumWhy, strays }
 }
 

@@ -6,7 +6,7 @@ import { EtcdError, type Silence } from './errors.ts'
 import { type CallLimits, streamCall, clientFor, trustFor, unaryCall, withSocketSignal } from './grpc-call.ts'
 import type { Route } from '../../../host/ssh/race.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
-import { createDialer, type DialFailure, partsOf, type MemberDialer } from './way.ts'
+import { createDialer, type DialFailure, urlParts, type MemberDialer } from './way.ts'
 
 /** The timeout of one call, and a signal that cancels it. */
 export interface CallOptions {
@@ -201,7 +201,7 @@ class MemberChannel implements Channel {
 
   async #connect({ method, timeoutMs, signal }: Call, from: Origin): Promise<Connection | DialFailure> {
     const { url, tls } = this.#target
-    const material = partsOf(url).secure ? await tls?.() : undefined
+    const material = urlParts(url).secure ? await tls?.() : undefined
     const usable = this.#usable(material, from)
     if (usable) return usable
     const key = `${from} ${timeoutMs}`

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { TimeoutError } from './pages.ts'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { clientUrl, type EtcdLayout, peerUrl } from '../../../../dsl/etcd/layout.ts'
 
 /**
@@ -16,7 +16,7 @@ export async function readClusterVersion(
 ): Promise<string | undefined> {
   for (const url of knowsPeerUrl ? [clientUrl(layout), peerUrl(layout)] : [clientUrl(layout)]) {
     try {
-      const version = answer.safeParse(jsonIn(await get(`${url}/version`))).data?.etcdcluster
+      const version = answer.safeParse(tryParseJson(await get(`${url}/version`))).data?.etcdcluster
       if (version !== undefined) return version
     } catch (error) {
       if (error instanceof TimeoutError) return undefined

@@ -19,7 +19,7 @@ import {
 } from './answers.ts'
 import type { CallOptions, Channel, ChannelCall } from './channel.ts'
 import type { ChangeObserver, EtcdEndpoint, ScanOptions } from './cluster.ts'
-import { failureOf } from './errors.ts'
+import { etcdErrorOf } from './errors.ts'
 import { keyspaceOver, rangeOf } from './keyspace.ts'
 import { typedClients } from './typed-clients.ts'
 import { rangeAnswer } from './stored-key.ts'
@@ -127,7 +127,7 @@ const invalidLogin: IAuthenticateRequest = { name: '', password: '' }
 
 /** Returns false if the login fails because authentication is disabled (etcd, `ErrAuthNotEnabled`). */
 async function refusesLogin(login: Promise<unknown>): Promise<boolean> {
-  const failure = await failureOf(login)
+  const failure = await etcdErrorOf(login)
   if (failure?.code === 'authNotEnabled') return false
   if (failure && failure.code !== 'wrongPassword') throw failure
   return true

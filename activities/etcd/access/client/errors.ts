@@ -80,7 +80,7 @@ export const ifAnswered = <Answer>(call: Promise<Answer>): Promise<Answer | unde
   call.catch((error: unknown) => void asEtcdError(error))
 
 /** Returns the `EtcdError` of a call, or `undefined` if it succeeds. Rethrows any other error. */
-export const failureOf = (call: Promise<unknown>): Promise<EtcdError | undefined> =>
+export const etcdErrorOf = (call: Promise<unknown>): Promise<EtcdError | undefined> =>
   call.then(() => undefined, asEtcdError)
 
 /**

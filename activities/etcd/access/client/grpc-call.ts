@@ -12,14 +12,14 @@ import {
 import { connectionWords, EtcdError } from './errors.ts'
 import { type EtcdMethod, loadEtcdMethods } from './proto.ts'
 import type { TlsMaterial } from './tls-files.ts'
-import { partsOf } from './way.ts'
+import { urlParts } from './way.ts'
 
 /** A watch sends all events of a revision in one message. */
 export const maxResponseBytes = 128 * 2 ** 20
 
 /** Returns a client for a URL. With `socketPath`, connects to that socket but still expects the member at the URL. */
 export function clientFor(url: string, trust: ChannelCredentials, socketPath?: string): Client {
-  const { authority, address, secure } = partsOf(url)
+  const { authority, address, secure } = urlParts(url)
   return new Client(socketPath === undefined ? authority : `unix:${socketPath}`, trust, {
     'grpc.default_authority': authority,
     'grpc.enable_retries': 0,
@@ -39,7 +39,7 @@ export function clientFor(url: string, trust: ChannelCredentials, socketPath?: s
 }
 
 export function trustFor(url: string, { ca, cert, key }: Partial<TlsMaterial> = {}): ChannelCredentials {
-  const { address, secure } = partsOf(url)
+  const { address, secure } = urlParts(url)
   if (!secure) return credentials.createInsecure()
   return credentials.createSsl(ca ?? null, key ?? null, cert ?? null, {
     checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate),

@@ -1,13 +1,13 @@
 import type { KeyspaceHash } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { EtcdEndpoint, ScanOptions } from './cluster.ts'
-import { failureOf } from './errors.ts'
+import { etcdErrorOf } from './errors.ts'
 
 /** Returns true if a member reports that it has no history before a revision. Does not need quorum. */
 export async function isCompactedTo(endpoint: EtcdEndpoint, revision: number, options: CallOptions) {
   if (revision < 2) return false
   const read = endpoint.key(Buffer.from('quorate'), revision - 1, { ...options, serializable: true })
-  return (await failureOf(read))?.code === 'compacted'
+  return (await etcdErrorOf(read))?.code === 'compacted'
 }
 
 /**
@@ -24,7 +24,7 @@ export async function hashAt(
   const asked = endpoint.hash(revision, options)
   const [isCompacted, failure] = await Promise.all([
     isCompactedTo(endpoint, revision, options),
-    failureOf(asked),
+    etcdErrorOf(asked),
   ])
   const isUnusable = failure
     ? failure.code === 'compacted'

@@ -5,7 +5,7 @@ import { count } from './answers.ts'
 import type { Channel } from './channel.ts'
 import { bytes, type StoredKey, rangeAnswer } from './stored-key.ts'
 import { watch, type WatchedRevision } from './watch.ts'
-import { failureOf } from './errors.ts'
+import { etcdErrorOf } from './errors.ts'
 
 /**
  * Bulk key operations: lists, watches, transactions and leases. Source: etcd's API reference, services KV, Watch and
@@ -126,7 +126,7 @@ export function keyspaceOver(
     grantLease: async (TTL, ID = noLease) =>
       leaseAnswer.parse(await change('LeaseGrant', { ID, TTL }, { ID, TTL })).ID,
     async revokeLease(ID) {
-      const failure = await failureOf(change('LeaseRevoke', { ID }, { ID }))
+      const failure = await etcdErrorOf(change('LeaseRevoke', { ID }, { ID }))
       if (failure && failure.code !== 'leaseNotFound') throw failure
     },
   }

@@ -83,7 +83,7 @@ export async function readMembership(endpoint: EtcdEndpoint, options: CallOption
 }
 
 /** Returns the client for the first host whose member can serve a linearizable read. */
-export async function findServingEndpoint(
+export async function firstServingEndpoint(
   etcd: EtcdCluster,
   hosts: readonly string[],
   options: CallOptions = {},
@@ -109,7 +109,7 @@ export function hostOfPeer(
 ): string | undefined {
   // The inventory of a managed cluster has no peer addresses.
   if (cluster.managed) return Object.hasOwn(cluster.members, name) ? cluster.members[name] : undefined
-  const places = peerUrls.flatMap(placeOf)
+  const places = peerUrls.flatMap(urlLocations)
   const known = places.map((place) => hostAt(cluster, place, 'peerPort')).find((host) => host !== undefined)
   if (known !== undefined || !Object.hasOwn(cluster.members, name)) return known
   const host = cluster.members[name] ?? ''
@@ -124,12 +124,12 @@ export function hostOfPeer(
  */
 export const isLocalOnly = (cluster: Cluster, host: string, peerUrls: readonly string[]): boolean =>
   peerUrls.length > 0 &&
-  peerUrls.flatMap(placeOf).every(({ address }) => isLoopback(address)) &&
+  peerUrls.flatMap(urlLocations).every(({ address }) => isLoopback(address)) &&
   !isLoopback(cluster.etcd[host]?.address ?? 'localhost')
 
 /** Returns true if a client URL could belong to a host: the port matches and the address is not another machine's. */
 export function isClientUrlOf(cluster: Cluster, host: string, url: string): boolean {
-  return placeOf(url).some((place) => {
+  return urlLocations(url).some((place) => {
     if (place.address === normalAddress(cluster.etcd[host]?.clientAddress ?? ''))
       return place.port === cluster.etcd[host]?.clientPort
     const known = hostAt(cluster, place, 'clientPort')
@@ -145,7 +145,7 @@ interface Place {
   readonly port: number
 }
 
-function placeOf(url: string): readonly Place[] {
+function urlLocations(url: string): readonly Place[] {
   const [, address, port] = /^\w+:\/\/(.+):(\d+)\/?$/.exec(url) ?? []
   return address === undefined ? [] : [{ address: normalAddress(address), port: Number(port) }]
 }

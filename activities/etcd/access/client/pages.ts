@@ -6,7 +6,7 @@ import { timeoutsOf } from '../../../../dsl/inventory/timeouts.ts'
 import { openBridge } from './bridge.ts'
 import type { CallOptions } from './channel.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
-import { partsOf, type MemberDialer } from './way.ts'
+import { urlParts, type MemberDialer } from './way.ts'
 
 /** The HTTP pages served on one of a member's ports, such as `/version` and `/metrics`. */
 export interface Pages {
@@ -29,7 +29,7 @@ export function createPages(
   timeouts = timeoutsOf(),
 ): Pages {
   const agent = new Agent({ keepAlive: true, maxFreeSockets: 1, timeout: 30_000 })
-  const { secure, authority } = partsOf(origin)
+  const { secure, authority } = urlParts(origin)
   const ask = async (url: string, { timeoutMs = timeouts.read, signal }: CallOptions, again: boolean) => {
     const material = secure ? await tls?.() : undefined
     const { pathname, search } = new URL(url)
@@ -87,7 +87,7 @@ async function openSocket(
   }
   const { route, stream } = reached
   const socket = route === 'direct' ? stream : connect((await openBridge(stream)).path)
-  const { address, secure } = partsOf(origin)
+  const { address, secure } = urlParts(origin)
   if (!secure) return socket
   return connectSecurely({
     socket,

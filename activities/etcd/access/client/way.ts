@@ -43,14 +43,14 @@ const hostsLeadMs = 1000
 /** Caps the time spent connecting, even for a call with a one-hour timeout. */
 const longestWaitMs = timeoutsOf().patient
 
-export function partsOf(url: string) {
+export function urlParts(url: string) {
   const { protocol, host: authority, hostname, port } = new URL(url)
   const secure = protocol === 'https:'
   return { authority, address: withoutBrackets(hostname), port: Number(port || (secure ? 443 : 80)), secure }
 }
 
 export function createDialer(url: string, findHost: FindOwnHost = async () => undefined): MemberDialer {
-  const { address, port, secure } = partsOf(url)
+  const { address, port, secure } = urlParts(url)
   let route: Route | undefined
   let silent = false
   const race = async (timeoutMs: number, alsoDirectly: boolean): Promise<Reached | DialFailure> => {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { ActionError } from '../../../common/failure.ts'
 import { redactedEnd } from '../../../common/redact/secrets.ts'
 
@@ -17,7 +17,7 @@ export const snapshotStatus = z.object({
 /** Extracts the two `verify_snapshot` lines from a script's output. Throws `ActionError` if they are missing. */
 export function snapshotFacts(lines: readonly string[], host: string) {
   const [, size, sha256 = ''] = /^(\d+) ([0-9a-f]{64})$/.exec(lineOf(lines, 'verified')) ?? []
-  const read = snapshotStatus.safeParse(jsonIn(lineOf(lines, 'status')))
+  const read = snapshotStatus.safeParse(tryParseJson(lineOf(lines, 'status')))
   if (size === undefined || !read.success) throw unexpected(lines, host)
   const { hash, revision, totalKey, version } = read.data
   return {
@@ -35,7 +35,7 @@ export function snapshotFacts(lines: readonly string[], host: string) {
 
 /** Returns the revision from the `status` line of a script's output. Throws `ActionError` if it is missing. */
 export function snapshotRevision(lines: readonly string[], host: string): number {
-  const read = snapshotStatus.pick({ revision: true }).safeParse(jsonIn(lineOf(lines, 'status')))
+  const read = snapshotStatus.pick({ revision: true }).safeParse(tryParseJson(lineOf(lines, 'status')))
   if (read.success) return read.data.revision
   throw unexpected(lines, host)
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { RunIdentity } from '../../../../workflows/contract/ports.ts'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { compareLogEnds, readDataDirectories, logEnd } from './data-directories.ts'
 import { shellScript } from '../../../common/shell-script.ts'
@@ -33,7 +33,7 @@ export async function checkLastRanHere(
   run: Pick<RunIdentity, 'key'>,
 ): Promise<boolean> {
   const text = await readTextOnHost(host, lastRanNote(host, place.dataDir))
-  const noted = noteFormat.safeParse(jsonIn(text ?? '')).data
+  const noted = noteFormat.safeParse(tryParseJson(text ?? '')).data
   if (noted?.run !== run.key) return false
   const { inPlace } = await readDataDirectories(host, place)
   if (!inPlace?.identity || inPlace.open !== 'no') return false

@@ -1,7 +1,7 @@
 import { ActionError } from '../../../common/failure.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { readBytes } from '../../../host/ssh/streams.ts'
-import { fieldsOf, frameAt, recordOf } from './wal-head.ts'
+import { protobufFields, frameAt, walRecord } from './wal-head.ts'
 import { askScript } from './ask.ts'
 
 /** The Raft position at the end of a member's write-ahead log. */
@@ -65,7 +65,7 @@ export function walReader(path: string) {
           missing = frame
           break
         }
-        const record = recordOf(frame === 'end' ? noData : frame.bytes)
+        const record = walRecord(frame === 'end' ? noData : frame.bytes)
         // A damaged record is skipped, because its contents would look like a write that no other member has.
         const isDamaged = record.data !== undefined && checksum(crc, record.data) !== record.crc
         const next = isDamaged ? end : withRecord(end, record, entries)
@@ -80,7 +80,7 @@ export function walReader(path: string) {
   }
 }
 
-type WalRecord = ReturnType<typeof recordOf>
+type WalRecord = ReturnType<typeof walRecord>
 
 const castagnoli = Int32Array.from({ length: 256 }, (_, byte) => {
   let crc = byte
@@ -114,7 +114,7 @@ const noData = Buffer.alloc(0)
 function withRecord(end: WalEnd, { type, data }: WalRecord, entries: WalEntry[]): WalEnd | undefined {
   if (kinds.others.some((other) => other === type)) return end
   if (!data && type !== kinds.snapshot) return undefined
-  const fields = fieldsOf(data ?? noData)
+  const fields = protobufFields(data ?? noData)
   const dropAfter = (last: number) =>
     void (entries.length = entries.findLastIndex(({ index }) => index <= last) + 1)
   if (type === kinds.entry) {

@@ -13,7 +13,7 @@ export interface Identity {
 export function readIdentity(head: Buffer): Identity | undefined {
   const metadata = metadataIn(head)
   if (!metadata) return undefined
-  const fields = fieldsOf(metadata)
+  const fields = protobufFields(metadata)
   const [memberId, clusterId] = [fields.get(1), fields.get(2)]
   if (typeof memberId !== 'bigint' || typeof clusterId !== 'bigint') return undefined
   return { memberId: memberId.toString(16), clusterId: clusterId.toString(16) }
@@ -23,7 +23,7 @@ const metadataType = 1n
 
 function metadataIn(head: Buffer): Buffer | undefined {
   for (let frame = frameAt(head, 0); typeof frame === 'object'; frame = frameAt(head, frame.next)) {
-    const { type, data } = recordOf(frame.bytes)
+    const { type, data } = walRecord(frame.bytes)
     if (type === metadataType) return data
   }
   return undefined
@@ -50,8 +50,8 @@ function frameLength(field: bigint): readonly [length: number, padding: number] 
 }
 
 /** Decodes a `walpb.Record`. */
-export function recordOf(frame: Buffer) {
-  const fields = fieldsOf(frame)
+export function walRecord(frame: Buffer) {
+  const fields = protobufFields(frame)
   const data = fields.get(3)
   return {
     type: fields.get(1),
@@ -61,7 +61,7 @@ export function recordOf(frame: Buffer) {
 }
 
 /** Returns the varint and bytes fields of a protobuf message by number. Stops at a field of another type. */
-export function fieldsOf(message: Buffer): ReadonlyMap<number, bigint | Buffer> {
+export function protobufFields(message: Buffer): ReadonlyMap<number, bigint | Buffer> {
   const fields = new Map<number, bigint | Buffer>()
   let rest = message
   while (rest.length > 0) {

@@ -42,7 +42,7 @@ export async function readFence(host: RemoteHost, layout: EtcdLayout): Promise<F
 }
 
 /** True if a run fenced the host and something else removed the fence, because `service.enable` removes the note too. */
-export const isRemoved = ({ state, run }: Fence): boolean => state === 'down' && run !== ''
+export const isFenceRemoved = ({ state, run }: Fence): boolean => state === 'down' && run !== ''
 
 /** Arguments: note path, run ID or "", command. Succeeds even if the note cannot be written; only the fence matters. */
 const script = String.raw`${durableFunctions}

@@ -2,8 +2,8 @@
 // revision, is an entry of its Raft log. Source: etcd 3.4 to 3.7, raft_internal.proto; go.etcd.io/raft, raft.proto.
 import { shellScript } from '../../../common/shell-script.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
-import { readOutput } from '../../../host/ssh/streams.ts'
-import { fieldsOf, frameAt, recordOf } from '../host/wal-head.ts'
+import { streamOutput } from '../../../host/ssh/streams.ts'
+import { protobufFields, frameAt, walRecord } from '../host/wal-head.ts'
 
 /** `none` is a read or etcd's own bookkeeping. The names of single requests are those of their gRPC methods. */
 export type LoggedKind =
@@ -43,7 +43,7 @@ export async function readAddedLog(
 ): Promise<readonly LoggedRequest[]> {
   const reader = requestReader()
   const argv = ['sh', '-c', script, 'added-log', log, source]
-  for await (const chunk of readOutput(host, argv, `The log of the temporary etcd on ${host.name}`, signal))
+  for await (const chunk of streamOutput(host, argv, `The log of the temporary etcd on ${host.name}`, signal))
     if (!reader.take(chunk)) break
   return reader.requests
 }
@@ -70,15 +70,15 @@ function requestReader() {
       const frame = frameAt(bytes, at)
       if (typeof frame === 'number') [chunks, missing] = [[bytes.subarray(at)], frame]
       if (typeof frame !== 'object') return frame !== 'end'
-      const { type, data } = recordOf(frame.bytes)
-      if (type === entryRecord && data) requests.push(requestOf(fieldsOf(data)))
+      const { type, data } = walRecord(frame.bytes)
+      if (type === entryRecord && data) requests.push(requestOf(protobufFields(data)))
       at = frame.next
     }
   }
   return { take, requests }
 }
 
-type Message = ReturnType<typeof fieldsOf>
+type Message = ReturnType<typeof protobufFields>
 
 function bytesIn(message: Message, field: number): Buffer {
   const value = message.get(field)
@@ -90,7 +90,7 @@ function numberIn(message: Message, field: number): bigint {
   return typeof value === 'bigint' ? BigInt.asIntN(64, value) : 0n
 }
 
-const messageIn = (message: Message, field: number): Message => fieldsOf(bytesIn(message, field))
+const messageIn = (message: Message, field: number): Message => protobufFields(bytesIn(message, field))
 
 const headerField = 100
 

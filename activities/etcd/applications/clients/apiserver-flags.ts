@@ -1,6 +1,6 @@
 import { isScalar, parseAllDocuments, type Scalar, visit } from 'yaml'
 import { comparable, isLoopback } from '../../../../dsl/util/address.ts'
-import { type Edited, refused } from '../../../../dsl/inventory/inventory-edit.ts'
+import { type Edited, refusedEdit } from '../../../../dsl/inventory/inventory-edit.ts'
 import { spliced } from '../../config/formats/settings-text.ts'
 
 /** Returns the new client URLs for `--etcd-servers` given the current ones. */
@@ -14,15 +14,15 @@ export type ChooseServers = (present: readonly string[]) => readonly string[]
  */
 export function manifestWithServers(text: string, choose: ChooseServers): Edited {
   const found = wordsOf(text)
-  if (typeof found === 'string') return refused(found)
-  if (found.length === 0) return refused('none of its commands has an --etcd-servers flag')
+  if (typeof found === 'string') return refusedEdit(found)
+  if (found.length === 0) return refusedEdit('none of its commands has an --etcd-servers flag')
   const edited = rewritten(text, found, choose)
   const again = wordsOf(edited)
   const read = typeof again === 'string' ? [] : again.map(({ value }) => value)
   const written = found.map(({ value }) => next(value, choose))
   return read.join(' ') === written.join(' ')
     ? { ok: true, text: edited }
-    : refused('the new --etcd-servers value cannot be written to it')
+    : refusedEdit('the new --etcd-servers value cannot be written to it')
 }
 
 /**
@@ -31,10 +31,12 @@ export function manifestWithServers(text: string, choose: ChooseServers): Edited
  */
 export function unitWithServers(text: string, choose: ChooseServers): Edited {
   const found = placesIn(text)
-  if (found.length === 0) return refused('it has no --etcd-servers flag outside comments')
+  if (found.length === 0) return refusedEdit('it has no --etcd-servers flag outside comments')
   const variable = found.map(({ value }) => /\$\{?\w+\}?/.exec(value)?.[0]).find((name) => name !== undefined)
   if (variable !== undefined)
-    return refused(`--etcd-servers is taken from ${variable}, so specify the file that sets that variable`)
+    return refusedEdit(
+      `--etcd-servers is taken from ${variable}, so specify the file that sets that variable`,
+    )
   return { ok: true, text: rewritten(text, found, choose) }
 }
 

@@ -1,5 +1,5 @@
 import { bareAddress, bracketed } from '../../../../dsl/util/address.ts'
-import { type Edited, refused } from '../../../../dsl/inventory/inventory-edit.ts'
+import { type Edited, refusedEdit } from '../../../../dsl/inventory/inventory-edit.ts'
 import { shellScript } from '../../../common/shell-script.ts'
 
 /** A server in an HAProxy backend. */
@@ -16,12 +16,12 @@ export interface Server {
  * Source: HAProxy's configuration manual, "server" and the section keywords.
  */
 export function withServers(text: string, backend: string, servers: readonly Server[]): Edited {
-  if (servers.length === 0) return refused('there is no member to send clients to')
+  if (servers.length === 0) return refusedEdit('there is no member to send clients to')
   const lines = text.split('\n')
   const section = sectionOf(lines, backend)
-  if (section === undefined) return refused(`it has no backend "${backend}"`)
+  if (section === undefined) return refusedEdit(`it has no backend "${backend}"`)
   if (lines.slice(section.first, section.end).some((line) => /^\s*server-template\s/.test(line)))
-    return refused(`backend "${backend}" defines its servers with a server-template`)
+    return refusedEdit(`backend "${backend}" defines its servers with a server-template`)
   const present = serverLines(lines, section)
   const owners = ownersOf(present, servers)
   const model = present.find(({ parts }) => !/\sbackup(\s|$)/.test(parts[2])) ?? present[0]

@@ -11,7 +11,7 @@ import { type DynamicConfig, isStandby, siteText } from '../patroni/site.ts'
 import { releaseHold, type Witnesses } from '../patroni/release.ts'
 import {
   isInScope,
-  objectIn,
+  storedObject,
   type PatroniCluster,
   patroniName,
   primaryText,
@@ -104,7 +104,7 @@ export const patroniHolds = defineAction({
       const choice = choosePrimary(one.expected(servers), servers)
       obstacles.push(...problemsOf('why' in choice ? choice.why : await one.doubt(now, choice.server)))
       positions.push(positionsText(servers))
-      const config = now.config ? objectIn(now.config) : await one.readSaved(asked.primary)
+      const config = now.config ? storedObject(now.config) : await one.readSaved(asked.primary)
       if (asked.primary !== '') sites.push(siteAfter(asked.primary, config, one.hold))
     }
     return {

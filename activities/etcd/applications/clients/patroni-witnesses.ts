@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 import { isRecord } from '../../../../dsl/util/json.ts'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { attempt } from '../../../common/failure.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { distinctServers, type Hold } from '../patroni/hold.ts'
@@ -40,7 +40,7 @@ export function witnessesOf(
     if (!posix.isAbsolute(dataDir)) return undefined
     const file = { path: posix.join(dataDir, 'patroni.dynamic.json'), hasSecrets: true }
     const read = await attempt(() => readHostFile(context.host(host), file))
-    const saved = 'value' in read ? jsonIn(read.value.text ?? '') : undefined
+    const saved = 'value' in read ? tryParseJson(read.value.text ?? '') : undefined
     return isRecord(saved) ? saved : undefined
   }
   const withSaved = async ({ name, timeline }: PatroniServer): Promise<SavedConfig> => ({

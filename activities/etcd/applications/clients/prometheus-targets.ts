@@ -1,6 +1,6 @@
 import { isMap, isScalar, isSeq, parseDocument, type YAMLMap, type YAMLSeq } from 'yaml'
 import { comparable } from '../../../../dsl/util/address.ts'
-import { type Edited, refused } from '../../../../dsl/inventory/inventory-edit.ts'
+import { type Edited, refusedEdit } from '../../../../dsl/inventory/inventory-edit.ts'
 
 interface TargetsRequest {
   readonly cluster: string
@@ -22,9 +22,9 @@ export function withTargets(text: string, format: 'json' | 'yaml', asked: Target
   const [broken] = document.errors
   const groups = document.contents
   if (broken !== undefined)
-    return refused(`it is not valid ${format.toUpperCase()} (${broken.message.split('\n')[0]})`)
+    return refusedEdit(`it is not valid ${format.toUpperCase()} (${broken.message.split('\n')[0]})`)
   if (groups === null) return { ok: true, text: text + wholeFile(format, asked) }
-  if (!isSeq(groups)) return refused('it is not a list of target groups')
+  if (!isSeq(groups)) return refusedEdit('it is not a list of target groups')
   const list = groupOf(groups, asked)
   return { ok: true, text: list === undefined ? withGroup(text, groups, asked) : inPlace(text, list, asked) }
 }

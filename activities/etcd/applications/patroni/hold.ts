@@ -4,7 +4,7 @@ import { collect } from '../../../common/in-order.ts'
 import { type Keyspace, type KeyWrite, noLease, rangeOf } from '../../access/client/keyspace.ts'
 import { type Note, noteKey, notePrefix, type ServerUrls, serverUrls } from './note.ts'
 import { isStandby } from './site.ts'
-import { objectIn, type PatroniCluster, primaryText, readPatroni } from './state.ts'
+import { storedObject, type PatroniCluster, primaryText, readPatroni } from './state.ts'
 
 /**
  * A hold keeps a restored Patroni cluster from acting on anything that the backup says. It depends on no fact about the
@@ -77,7 +77,7 @@ export async function holdWrites(
   known: KnownServers,
 ): Promise<KeyWrite[]> {
   const { prefix, servers } = cluster
-  const read = async (name: string) => objectIn(await keyspace.get(Buffer.from(prefix + name), revision))
+  const read = async (name: string) => storedObject(await keyspace.get(Buffer.from(prefix + name), revision))
   const [standbys, failsafe, status] = await Promise.all(['sync', 'failsafe', 'status'].map(read))
   const earlier = isHeld(cluster) ? cluster.note : undefined
   const urls = newestUrls([
@@ -95,7 +95,7 @@ export async function holdWrites(
     z.string().catch('').parse(standbys?.['sync_standby']).split(','),
     status?.['retain_slots'],
   ]
-  const config = cluster.config ? objectIn(cluster.config) : earlier?.config
+  const config = cluster.config ? storedObject(cluster.config) : earlier?.config
   const hasStandbyLeader = servers.some(({ isStandbyLeader }) => isStandbyLeader)
   return [
     ...['config', 'initialize', 'sync'].map((name) => keyWrite(cluster, name)),
@@ -154,7 +154,7 @@ export function distinctServers(names: readonly string[]): string[] {
 /** Sets the pause in a hold made by 0.4.0. Other holds have no configuration to pause. */
 export function pauseWrites({ config, note }: PatroniCluster, isPaused: boolean): KeyWrite[] {
   if (!config || note?.wasPaused === undefined) return []
-  const value = JSON.stringify({ ...objectIn(config), pause: isPaused || undefined })
+  const value = JSON.stringify({ ...storedObject(config), pause: isPaused || undefined })
   return [{ key: config.key, value: Buffer.from(value), ifAt: config.modRevision }]
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { recordOf } from '../../../../dsl/util/json.ts'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import type { ServerUrls } from './note.ts'
 import { serverOf } from './state.ts'
 
@@ -31,7 +31,7 @@ export type PatroniAnswer = NonNullable<ReturnType<typeof answerIn>>
 
 /** Returns undefined if the text is not the status of that server. Its address may have gone to another. */
 export function answerIn(text: string, prefix: string, { name, apiUrl, databaseUrl }: ServerUrls) {
-  const told = status.safeParse(jsonIn(text)).data
+  const told = status.safeParse(tryParseJson(text)).data
   if (!told || !prefix.includes(`/${told.patroni.scope}/`.replace(/\/+/g, '/'))) return undefined
   const { patroni, xlog, replication } = told
   if ((patroni.name ?? name) !== name || replication.some((one) => one.application_name === name))

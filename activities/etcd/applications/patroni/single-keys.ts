@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { recordOf } from '../../../../dsl/util/json.ts'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import type { Keyspace } from '../../access/client/keyspace.ts'
 import { notePrefix } from './note.ts'
 import { endangeredSlots, isStandby } from './site.ts'
@@ -35,11 +35,11 @@ export async function isUnsafeForPatroni(
   const [, prefix, name] = (isUtf8(key) && patroniKey.exec(key.toString())) || []
   if (prefix === undefined) return false
   const textOf = (one: string) => former(Buffer.from(prefix + one))?.toString() ?? ''
-  const config = recordOf(jsonIn(textOf('config')))
+  const config = recordOf(tryParseJson(textOf('config')))
   const cluster = await readPatroni(live, prefix, 0)
   if (!cluster) return isSystemId(textOf('initialize')) || 'loop_wait' in config || isStandby(config)
   if (name !== 'config' || !cluster.config) return true
-  const current = recordOf(jsonIn(cluster.config.value.toString()))
+  const current = recordOf(tryParseJson(cluster.config.value.toString()))
   const sourceOf = (one: typeof config) => JSON.stringify(isStandby(one) && one['standby_cluster'])
   return sourceOf(current) !== sourceOf(config) || endangeredSlots(current, config).length > 0
 }

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import { isRecord, recordOf } from '../../../../dsl/util/json.ts'
 import { oneLine } from '../../../../dsl/util/text.ts'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { ActionError } from '../../../common/failure.ts'
 import { collect, inOrder } from '../../../common/in-order.ts'
 import { type Keyspace, noLease, rangeOf } from '../../access/client/keyspace.ts'
@@ -40,12 +40,13 @@ const memberValue = z.object({
 const tagsValue = z.object({ nofailover: flag, failover_priority: z.coerce.number().catch(1) })
 const configValue = z.object({ ttl: positive(30), loop_wait: positive(10), pause: flag })
 
-export const objectIn = (stored: StoredKey | undefined) => recordOf(jsonIn(stored?.value.toString() ?? ''))
+export const storedObject = (stored: StoredKey | undefined) =>
+  recordOf(tryParseJson(stored?.value.toString() ?? ''))
 
 export type PatroniServer = ReturnType<typeof serverOf>
 
 /** `value` is that of the server's key under `members/`. */
-export function serverOf(name: string, value: ReturnType<typeof objectIn>, lease = noLease) {
+export function serverOf(name: string, value: ReturnType<typeof storedObject>, lease = noLease) {
   const { conn_url: database, api_url: api, state, role, ...reported } = memberValue.parse(value)
   const tags = tagsValue.parse(recordOf(value['tags']))
   return {
@@ -80,16 +81,16 @@ export const isSystemId = (value = ''): boolean => /^\d{10,20}$/.test(value)
 export async function readPatroni(keyspace: Keyspace, prefix: string, revision: number, isKnown = false) {
   const get = (name: string) => keyspace.get(Buffer.from(prefix + name), revision)
   const [config, noted] = await Promise.all([get('config'), keyspace.get(noteKey(prefix), revision)])
-  const note = noteValue.safeParse(objectIn(noted)).data
+  const note = noteValue.safeParse(storedObject(noted)).data
   const isCertain = isKnown || note !== undefined
-  if (!isCertain && !isRecord(jsonIn(config?.value.toString() ?? ''))) return undefined
+  if (!isCertain && !isRecord(tryParseJson(config?.value.toString() ?? ''))) return undefined
   const [initialize, leader, failover] = await Promise.all(['initialize', 'leader', 'failover'].map(get))
   const members = Buffer.from(`${prefix}members/`)
   const keys = await collect(keyspace.list(rangeOf(members), revision))
   const stored = await collect(inOrder(keys, 16, ({ key }) => keyspace.get(key, revision)))
   const servers = stored.flatMap((one) => {
     if (!one) return []
-    const server = serverOf(one.key.subarray(members.length).toString(), objectIn(one), one.lease)
+    const server = serverOf(one.key.subarray(members.length).toString(), storedObject(one), one.lease)
     return {
       ...server,
       hasReplicated: server.hasReplicated || note?.replicated.includes(server.name) === true,
@@ -98,7 +99,7 @@ export async function readPatroni(keyspace: Keyspace, prefix: string, revision: 
   // An upgrade of PostgreSQL removes the `initialize` key for a while.
   const hasServer = servers.some(({ apiUrl, databaseUrl }) => apiUrl && databaseUrl.startsWith('postgres'))
   if (!isCertain && !isSystemId(initialize?.value.toString()) && !hasServer) return undefined
-  const settings = configValue.parse(config ? objectIn(config) : (note?.config ?? {}))
+  const settings = configValue.parse(config ? storedObject(config) : (note?.config ?? {}))
   const isPaused = config ? settings.pause : servers.some((one) => one.isPaused)
   const { ttl, loop_wait: loopSeconds } = settings
   return { prefix, config, leader, failover, note, servers, ttl, loopSeconds, isPaused }

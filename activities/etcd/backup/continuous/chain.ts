@@ -10,7 +10,7 @@ import { openArchive, uncovered } from './archive.ts'
 import {
   byBeginning,
   decodeSegment,
-  markOf,
+  eventsFingerprint,
   maxSegmentBytes,
   paddedRevision,
   type ChangeSegment,
@@ -140,7 +140,7 @@ export async function* readChain(reading: ChainReading): AsyncGenerator<TimedCon
       throw new BrokenChain(`In ${files.label(directory)}, ${unbroken([piece], reached).hole}.`)
     for (const { revision, events } of content.revisions) {
       if (revision > reached && revision < nextFirst) continue
-      const mark = markOf(events)
+      const mark = eventsFingerprint(events)
       if ((marks.get(revision) ?? mark) !== mark)
         throw new BrokenChain(
           `${files.label(path)} overlaps another segment but has different changes for revision ${revision}.`,

@@ -64,13 +64,13 @@ export const backupPoint = defineAction({
   timeoutMs: 2 * 60 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async ({ cluster, verify, ...asked }, context) => {
-    const search = { ...asked, target: targetOf(asked), read: verify ? 'all' : 'end' } as const
+    const search = { ...asked, target: restoreTarget(asked), read: verify ? 'all' : 'end' } as const
     return (await requirePoint(context, clusterNamed(context.inventory, cluster), search)).point
   },
 })
 
 /** Converts the `time` and `revision` inputs to a target. Throws `InputError` if they are invalid. */
-export function targetOf({ time, revision }: { time: string; revision: number }): PointTarget {
+export function restoreTarget({ time, revision }: { time: string; revision: number }): PointTarget {
   if (time !== '' && revision > 0) throw new InputError('Specify either a time or a revision, not both.')
   if (time === '') return revision > 0 ? { ...latest, revision } : latest
   const agoMs = parseDuration(time)

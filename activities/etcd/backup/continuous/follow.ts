@@ -11,7 +11,7 @@ import {
   type ChangedRevision,
   encodeSegment,
   eventsOf,
-  markOf,
+  eventsFingerprint,
   maxUncertaintyMs,
   noMark,
   type ChangeSegment,
@@ -136,7 +136,7 @@ class Follower {
   #take(watched: WatchedRevision): void {
     const [{ revision }, { last, mark, wholeMs }] = [watched, this.#end]
     const events = eventsOf(watched)
-    if (revision === last ? markOf(events) !== mark : revision !== last + 1)
+    if (revision === last ? eventsFingerprint(events) !== mark : revision !== last + 1)
       throw new HistoryDiffers(`The cluster and the backup have different changes at revision ${revision}.`)
     if (revision === last) return
     const beforeMs = this.#proofs[0]?.answeredMs ?? Date.now()
@@ -218,7 +218,7 @@ class Follower {
       if (newest)
         this.#end = {
           ...this.#end,
-          mark: newest.events.length > mostMarkedEvents ? noMark : markOf(newest.events),
+          mark: newest.events.length > mostMarkedEvents ? noMark : eventsFingerprint(newest.events),
         }
       const end = this.#end
       const hasNews = end.wholeMs > Math.max(from.wholeMs, this.#storedMs)

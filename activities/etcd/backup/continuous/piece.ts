@@ -1,7 +1,7 @@
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { z } from 'zod'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { collect } from '../../../common/in-order.ts'
 import type { Transform } from '../snapshots/age.ts'
 import { streamOf } from '../snapshots/unpack.ts'
@@ -45,7 +45,7 @@ export interface ChangeSegment {
   readonly last: number
   /** Every write acknowledged before this time has a revision of at most `last`. */
   readonly wholeMs: number
-  /** The fingerprint (`markOf`) of revision `last`, or `noMark`. */
+  /** The fingerprint (`eventsFingerprint`) of revision `last`, or `noMark`. */
   readonly mark: string
   readonly digest: string
   readonly isEncrypted: boolean
@@ -63,7 +63,7 @@ export const eventsOf = ({ events }: WatchedRevision): ChangedRevision['events']
   )
 
 /** Fingerprints a revision's events, to distinguish two histories with the same revision number. */
-export const markOf = (events: ChangedRevision['events']): string =>
+export const eventsFingerprint = (events: ChangedRevision['events']): string =>
   sha256Of(JSON.stringify(events)).slice(0, 8)
 
 /** Pads a revision so that names sort by last revision and a listing can start at a snapshot. */
@@ -131,7 +131,7 @@ export async function decodeSegment(
   if (!sha256Of(bytes).startsWith(piece.digest)) return 'it was modified after it was written'
   const packed = await transformed(bytes, decrypt)
   const text = await promisify(gunzip)(packed, { maxOutputLength: maxSegmentBytes }).catch(() => '')
-  const { data } = content.safeParse(jsonIn(text.toString()))
+  const { data } = content.safeParse(tryParseJson(text.toString()))
   if (data === undefined) return 'its contents cannot be read'
   const isAsNamed =
     data.revisions.length === piece.last - piece.first + 1 &&

@@ -1,6 +1,6 @@
 import { keyNames } from '../../access/client/key-names.ts'
 import type { WalEntry, WalSegment } from '../../access/host/wal-end.ts'
-import { fieldsOf } from '../../access/host/wal-head.ts'
+import { protobufFields } from '../../access/host/wal-head.ts'
 
 /** How the committed entries of a copy relate to the log of the served data. */
 export interface LogComparison {
@@ -85,7 +85,7 @@ const keyField = 1
 
 /** Returns the first of the given fields that a message has. */
 function fieldIn(message: Buffer | undefined, ...numbers: readonly number[]): Buffer | undefined {
-  const fields = message && fieldsOf(message)
+  const fields = message && protobufFields(message)
   return numbers.map((number) => fields?.get(number)).find((field) => Buffer.isBuffer(field))
 }
 
@@ -109,6 +109,6 @@ const removal = 1n
 /** True if a log has the committed removal of a member. A start with force-new-cluster removes all others. */
 export const removesMember = ({ entries, end }: WalSegment, memberId: string): boolean =>
   entries.some(({ changesMembers, index, data }) => {
-    const fields = changesMembers && index <= end.commit ? fieldsOf(data) : undefined
+    const fields = changesMembers && index <= end.commit ? protobufFields(data) : undefined
     return fields?.get(change.type) === removal && fields.get(change.nodeId) === BigInt(`0x0${memberId}`)
   })

@@ -13,7 +13,7 @@ import { expectedBackups } from './expected.ts'
 import { lostObservation } from './last-observation.ts'
 import { lostAmong } from './lost-backups.ts'
 import { placeMember } from './member-data.ts'
-import { type CopyEvidence, placeOf } from './place.ts'
+import { type CopyEvidence, positionInHistory } from './place.ts'
 
 const served = { clusterId: 'a', revision: 100, term: 5 }
 
@@ -30,7 +30,7 @@ test.each<[string, Partial<CopyEvidence>, string, string]>([
   ['a revision that the cluster went back behind', { revision: 50, wasUndone: true }, 'diverged', 'diverged'],
 ])('%s', (_, evidence, ...places) => {
   const copy = { clusterId: 'a', ...evidence }
-  expect([placeOf(copy, served), placeOf(copy, served, true)]).toEqual(places)
+  expect([positionInHistory(copy, served), positionInHistory(copy, served, true)]).toEqual(places)
 })
 
 test.each([
@@ -81,7 +81,7 @@ describe('logs', () => {
   })
 
   const place = (copy: WalSegment, other: WalSegment) =>
-    placeOf({ clusterId: 'a', log: compareLogs(copy, other) }, served, true)
+    positionInHistory({ clusterId: 'a', log: compareLogs(copy, other) }, served, true)
 
   test.each([
     ['a member that is down', '.ab', '.abcd', 'behind', []],

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { clusterHistory, type PlacedCopy } from './copy.ts'
-import { hasOwnWrites, type HistoryPoint, placeOf } from './place.ts'
+import { hasOwnWrites, type HistoryPoint, positionInHistory } from './place.ts'
 
 const recorded = z.object({ history: clusterHistory })
 
@@ -24,7 +24,7 @@ export async function readLastObservation({
 /** Returns the observation if the cluster has gone back behind it within the timeline that began at `sinceMs`. */
 export function lostObservation(last: PlacedCopy | undefined, served: HistoryPoint, sinceMs: number) {
   if (last?.clusterId !== served.clusterId || Date.parse(last.at) < sinceMs) return []
-  const place = placeOf(last, served)
+  const place = positionInHistory(last, served)
   const copy: PlacedCopy = { ...last, kind: 'observation', host: '', path: '', keys: [], place, lost: true }
   return hasOwnWrites(copy) ? [copy] : []
 }

@@ -13,7 +13,7 @@ import { succeeds } from '../../access/host/ask.ts'
 import type { ClusterScope, EtcdHost } from '../../access/host/etcd-host.ts'
 import { copyOf, type PlacedCopy } from './copy.ts'
 import { type ExpectedBackup, expectedBackups } from './expected.ts'
-import { exceeds, hasOwnWrites, type HistoryPoint, placeOf } from './place.ts'
+import { exceeds, hasOwnWrites, type HistoryPoint, positionInHistory } from './place.ts'
 import { endpointOn, readServed } from './served.ts'
 
 /**
@@ -54,7 +54,7 @@ export function lostAmong(expected: readonly ExpectedBackup[], served: HistoryPo
     proven.some(({ clusterId, at }) => clusterId === one.clusterId && at >= one.at && !one.wasUndone) &&
     one.hash !== 'different'
   return expected
-    .map((one) => ({ one, place: placeOf(one, served) }))
+    .map((one) => ({ one, place: positionInHistory(one, served) }))
     .filter(({ one, place }) => hasOwnWrites({ place }) && (place === 'ahead' || !isProven(one)))
     .map(({ one, place }) => {
       const { host, path } = one.backup

@@ -4,7 +4,7 @@ import type { EtcdHost } from '../../access/host/etcd-host.ts'
 import { readWalSegment } from '../../access/host/wal-end.ts'
 import { copyOf, memberKey, type PlacedCopy } from './copy.ts'
 import { lineageIn } from './expected.ts'
-import { type CopyEvidence, hasOwnWrites, type HistoryPoint, placeOf } from './place.ts'
+import { type CopyEvidence, hasOwnWrites, type HistoryPoint, positionInHistory } from './place.ts'
 import { compareWithServed } from './served.ts'
 import { committedTo } from './compare-logs.ts'
 
@@ -45,7 +45,7 @@ export function isGivenUp(found: Backups, { clusterId }: HistoryPoint, data: Hos
  */
 export function placeMember(data: HostData, served: HistoryPoint, lost: readonly PlacedCopy[]): PlacedCopy {
   const { host, path, memberId, clusterId, log } = data
-  const place = placeOf(data, served, lost.length > 0)
+  const place = positionInHistory(data, served, lost.length > 0)
   const wasServed =
     lost.some((backup) => backup.clusterId === clusterId) ||
     (clusterId === served.clusterId && log?.mayHaveWrites === true && !log.hasLeft)

@@ -4,7 +4,7 @@ import type { EtcdHost } from '../../access/host/etcd-host.ts'
 import { readWalSegment, type WalSegment } from '../../access/host/wal-end.ts'
 import { compareLogs, latestKeys } from './compare-logs.ts'
 import { type ClusterHistory, copyOf, lostCopies, type PlacedCopy } from './copy.ts'
-import { placeOf } from './place.ts'
+import { positionInHistory } from './place.ts'
 
 /** Lists the three newest logs in directories such as `DATADIR.bak` and `DATADIR/member.old`, except those of runs. */
 const listScript = String.raw`ls -dt "$1"?*/member/wal "$1"/member?*/wal 2>/dev/null | grep -vF "$1.quorate-" | head -n 3`
@@ -26,7 +26,7 @@ export async function findMovedAside(
     if (!identity || !lostCopies(history).some(({ clusterId }) => clusterId === identity.clusterId)) continue
     const own = await readWalSegment(remote, walDir, context.signal)
     const evidence = { ...identity, log: log && compareLogs(own, log) }
-    const place = placeOf(evidence, history.served, true)
+    const place = positionInHistory(evidence, history.served, true)
     if (place !== 'same' && place !== 'behind')
       copies.push(copyOf(evidence, { kind: 'directory', host, path, place, keys: latestKeys(own.entries) }))
   }

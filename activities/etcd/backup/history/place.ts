@@ -28,7 +28,7 @@ export interface CopyEvidence extends HistoryPoint {
  * Equal IDs prove nothing, because members that start empty derive the same IDs from their configuration again.
  * Source: etcd 3.6, `computeMemberID` and `genID` in server/etcdserver/api/membership.
  */
-export function placeOf(copy: CopyEvidence, served: HistoryPoint, isInDoubt = false): HistoryPlace {
+export function positionInHistory(copy: CopyEvidence, served: HistoryPoint, isInDoubt = false): HistoryPlace {
   const { log, hash } = copy
   const contained = copy.revision !== undefined && copy.revision === served.revision ? 'same' : 'behind'
   if (hash === 'same') return contained

@@ -61,7 +61,7 @@ export const backupPrune = defineAction({
     const found = await readRepository(context, cluster, clusterId)
     if ((await clusterId) === '') {
       const why = `Could not read the cluster ID of ${name} from any member or data directory, so its backups cannot be identified.`
-      return { removed: [], kept: found.backups.map(placeOf), why, problems: [why] }
+      return { removed: [], kept: found.backups.map(destinationKey), why, problems: [why] }
     }
     const pruned = await Promise.all(
       places.map(async (place, at): Promise<Pruned> => {
@@ -70,10 +70,10 @@ export const backupPrune = defineAction({
         return 'why' in done ? { removed: [], kept: [], why: '', problems: [done.why] } : done.value
       }),
     )
-    const removed = pruned.flatMap((one) => one.removed).map(placeOf)
+    const removed = pruned.flatMap((one) => one.removed).map(destinationKey)
     const problems = [...found.unknown, ...pruned.flatMap((one) => one.problems)]
     const whys = new Set([...pruned.map(({ why }) => why), ...problems].filter(Boolean))
-    const kept = pruned.flatMap((one) => one.kept).map(placeOf)
+    const kept = pruned.flatMap((one) => one.kept).map(destinationKey)
     return { removed, kept, problems, why: removed.length > 0 ? '' : [...whys].join(' ') }
   },
 })
@@ -222,6 +222,6 @@ export function whyNothingRemoved(
   return 'No backup is old enough to be removed.'
 }
 
-function placeOf({ host, path }: Backup): string {
+function destinationKey({ host, path }: Backup): string {
   return `${host}:${path}`
 }

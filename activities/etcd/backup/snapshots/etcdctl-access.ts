@@ -9,7 +9,7 @@ import { ActionError, attempt } from '../../../common/failure.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { askScript } from '../../access/host/ask.ts'
-import { answerOf } from '../../../common/answer-of.ts'
+import { checkAsPrecondition } from '../../../common/answer-of.ts'
 import { clientUrl, type EtcdLayout } from '../../../../dsl/etcd/layout.ts'
 
 /** The credentials for running etcdctl on a member's host. */
@@ -70,7 +70,8 @@ export const loginReadable: Precondition<{ readonly cluster: string }> = {
   name: 'login-readable',
   requires: 'The password referenced in the inventory is readable.',
   inputs: ['cluster'],
-  check: ({ cluster }, { inventory }) => answerOf(() => readLogin(clusterNamed(inventory, cluster))),
+  check: ({ cluster }, { inventory }) =>
+    checkAsPrecondition(() => readLogin(clusterNamed(inventory, cluster))),
 }
 
 async function certificateFlags(host: RemoteHost, layout: EtcdLayout): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { attempt } from '../../../common/failure.ts'
 import type { Keyspace } from '../../access/client/keyspace.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
@@ -26,7 +26,7 @@ export type ExportMarker = z.output<typeof exportMarker>
 /** Returns the marker in a cluster's data, and the revision at which it was written. */
 export async function readExportMarker({ name, managed }: Cluster, keyspace: Keyspace) {
   const stored = managed && (await keyspace.get(exportKey, 0))
-  const marker = exportMarker.safeParse(jsonIn(stored?.value.toString() ?? '')).data
+  const marker = exportMarker.safeParse(tryParseJson(stored?.value.toString() ?? '')).data
   return stored && marker?.cluster === name ? { marker, since: stored.modRevision } : undefined
 }
 

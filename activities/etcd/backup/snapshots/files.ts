@@ -8,7 +8,7 @@ import { ActionError } from '../../../common/failure.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import { measureSize } from '../../../host/inspect/room.ts'
 import { type RemoteHost, whyFailed } from '../../../host/ssh/remote-host.ts'
-import { pipeTo, readOutput } from '../../../host/ssh/streams.ts'
+import { pipeTo, streamOutput } from '../../../host/ssh/streams.ts'
 import { durableFunctions } from '../../../host/files/shell-functions.ts'
 
 /**
@@ -86,11 +86,11 @@ export function hostFiles(host: RemoteHost, signal: AbortSignal): StoredFiles {
   return {
     label,
     size: (path) => measureSize(host, path),
-    read: (path) => readOutput(host, ['cat', '--', path], label(path), signal),
+    read: (path) => streamOutput(host, ['cat', '--', path], label(path), signal),
     async *list(directory, after = '') {
       let rest = ''
       const argv = ['sh', '-c', listScript, 'list', directory, after]
-      for await (const chunk of readOutput(host, argv, label(directory), signal)) {
+      for await (const chunk of streamOutput(host, argv, label(directory), signal)) {
         const lines = `${rest}${chunk.toString('latin1')}`.split('\n')
         rest = lines.pop() ?? ''
         yield* lines

@@ -81,14 +81,14 @@ function providerOf(role: Role, region: string): () => Promise<Credentials> {
   return fromTokenFile({ clientConfig: { region, ...connecting(new AbortController().signal) } })
 }
 
-export const statusOf = (error: unknown): number =>
+export const httpStatusOf = (error: unknown): number =>
   error instanceof S3ServiceException ? (error.$metadata.httpStatusCode ?? 0) : 0
 
 /** Describes why a request failed, as the final clause of a sentence. */
 export function whyRequestFailed(cause: unknown): string {
   const code = errorCodeOf(cause)
   return cause instanceof S3ServiceException
-    ? `the server returned ${statusOf(cause)} ${cause.name} (${oneLine(cause.message, 200)}).${adviceFor[cause.name] ?? ''}`
+    ? `the server returned ${httpStatusOf(cause)} ${cause.name} (${oneLine(cause.message, 200)}).${adviceFor[cause.name] ?? ''}`
     : `${oneLine(messageOf(cause), 200) || code}${authorityHint(code)}.`
 }
 

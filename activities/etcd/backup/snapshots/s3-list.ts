@@ -5,7 +5,7 @@ import {
   type ObjectVersion as ListedVersion,
   type S3Client,
 } from '@aws-sdk/client-s3'
-import { statusOf } from './s3-client.ts'
+import { httpStatusOf } from './s3-client.ts'
 
 /** An object version or a folder. In a versioned bucket, a plain delete leaves a delete marker. */
 export interface ObjectVersion {
@@ -91,8 +91,8 @@ export class BucketListing {
    * status, which is absent if versioning was never enabled.
    */
   async #doWithoutVersions(refusal: unknown): Promise<undefined> {
-    if (![403, 501].includes(statusOf(refusal))) throw refusal
-    if (statusOf(refusal) === 403)
+    if (![403, 501].includes(httpStatusOf(refusal))) throw refusal
+    if (httpStatusOf(refusal) === 403)
       this.hidesVersions = await this.#client
         .send(new GetBucketVersioningCommand({ Bucket: this.#bucket }))
         .then(

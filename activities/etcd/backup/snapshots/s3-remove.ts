@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-s3'
 import { messageOf } from '../../../../dsl/util/text.ts'
 import { collect, inOrder } from '../../../common/in-order.ts'
-import { statusOf } from './s3-client.ts'
+import { httpStatusOf } from './s3-client.ts'
 import type { ObjectVersion } from './s3-list.ts'
 
 /** Source: Amazon S3 API reference, DeleteObjects. */
@@ -45,7 +45,7 @@ async function removeBatch(
     client.send(new DeleteObjectCommand({ Bucket, ...object })).then(
       () => [],
       (error: unknown) => {
-        if (![400, 403].includes(statusOf(error))) throw error
+        if (![400, 403].includes(httpStatusOf(error))) throw error
         return [{ ...object, Message: messageOf(error) }]
       },
     )
@@ -55,7 +55,7 @@ async function removeBatch(
     )
   } catch (error) {
     // Not every store supports batch deletes.
-    if (![400, 403, 404, 405, 501].includes(statusOf(error))) throw error
+    if (![400, 403, 404, 405, 501].includes(httpStatusOf(error))) throw error
     const [first, ...others] = Objects
     const denied = first ? await removeOne(first) : []
     return denied.length > 0 ? denied : (await collect(inOrder(others, 8, removeOne))).flat()

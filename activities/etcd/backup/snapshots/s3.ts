@@ -10,7 +10,7 @@ import { Upload } from '@aws-sdk/lib-storage'
 import type { S3Bucket } from '../../../../dsl/inventory/backup-settings.ts'
 import { ActionError, InputError } from '../../../common/failure.ts'
 import { pathIn } from './files.ts'
-import { createS3Client, statusOf, whyRequestFailed } from './s3-client.ts'
+import { createS3Client, httpStatusOf, whyRequestFailed } from './s3-client.ts'
 import { BucketListing, type ObjectVersion } from './s3-list.ts'
 import { removeVersions } from './s3-remove.ts'
 import { isOwnBackup, originalOf } from './s3-versions.ts'
@@ -69,7 +69,9 @@ export class S3Files {
     try {
       const { Body } = await (this.#listed.has(key) || isOwnBackup(key)
         ? getOriginal()
-        : get().catch((error: unknown) => (statusOf(error) === 404 ? getOriginal() : Promise.reject(error))))
+        : get().catch((error: unknown) =>
+            httpStatusOf(error) === 404 ? getOriginal() : Promise.reject(error),
+          ))
       if (Body instanceof Readable) yield* Body
     } catch (error) {
       throw this.#failure(`Could not read ${key}`, error)
@@ -132,7 +134,7 @@ export class S3Files {
       for (const { Key, UploadId } of Uploads.filter((one) => one.Key?.startsWith(Prefix)))
         await this.#client.send(new AbortMultipartUploadCommand({ ...this.#bucket, Key, UploadId }))
     } catch (error) {
-      if (![403, 404, 501].includes(statusOf(error))) throw error
+      if (![403, 404, 501].includes(httpStatusOf(error))) throw error
     }
   }
 

@@ -63,7 +63,7 @@ export async function sendFile(sending: Sending, to: FileOnHost): Promise<SentFi
 }
 
 /** Uploads a file to a bucket and reads it back, because the store's digests cannot verify a multipart upload. */
-export async function uploadFile(
+export async function uploadToBucket(
   sending: Sending,
   bucket: BucketFiles,
   path: string,

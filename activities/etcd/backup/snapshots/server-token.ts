@@ -8,7 +8,7 @@ import type { Keyspace } from '../../access/client/keyspace.ts'
 import { type ClusterScope, etcdHost } from '../../access/host/etcd-host.ts'
 import { decryption, encryption } from './age.ts'
 import { hostFiles, readWhole } from './files.ts'
-import { answerOf } from '../../../common/answer-of.ts'
+import { checkAsPrecondition } from '../../../common/answer-of.ts'
 import { yes } from '../../../common/answer.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import type { Precondition } from '../../../engine/action/action.ts'
@@ -60,7 +60,9 @@ export const tokenDecryptable: Precondition<{ readonly cluster: string }> = {
   inputs: ['cluster'],
   check: async ({ cluster: name }, { inventory }) => {
     const cluster = clusterNamed(inventory, name)
-    return cluster.managed?.saveToken ? answerOf(() => decryption(cluster, 'The server token')) : yes
+    return cluster.managed?.saveToken
+      ? checkAsPrecondition(() => decryption(cluster, 'The server token'))
+      : yes
   },
 }
 

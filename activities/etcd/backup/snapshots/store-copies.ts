@@ -7,7 +7,7 @@ import { durableFunctions, plainName } from '../../../host/files/shell-functions
 import type { Transform } from './age.ts'
 import { hostFiles, pathIn } from './files.ts'
 import type { BackupManifest } from './manifest.ts'
-import { sendFile, type Sending, type SentFile, uploadFile } from './send-file.ts'
+import { sendFile, type Sending, type SentFile, uploadToBucket } from './send-file.ts'
 import type { TakenSnapshot } from './snapshot.ts'
 import { copyTimelines } from './repository.ts'
 import { type Backup, type BackupLocation, findBackups, ownDirectory } from './store.ts'
@@ -113,7 +113,7 @@ async function storeFile(
   if (!isNoHost(host)) return sendFile(sending, { host: context.host(host), path })
   // Only one run at a time works on a cluster, so any other upload of this cluster's backups has been abandoned.
   const leftovers = pathIn(directory, `${plainName(facts.cluster)}-r0`)
-  return uploadFile(sending, context.bucket(facts.cluster, host, signal), path, leftovers)
+  return uploadToBucket(sending, context.bucket(facts.cluster, host, signal), path, leftovers)
 }
 
 /** Without a manifest, a file does not count as a backup. */

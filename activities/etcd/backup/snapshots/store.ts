@@ -2,7 +2,7 @@ import { isNoHost, type StoreDestination } from '../../../../dsl/inventory/backu
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import { hostsOf, storingHosts } from '../../access/client/pool.ts'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../../common/failure.ts'
 import { collect, inOrder } from '../../../common/in-order.ts'
 import {
@@ -175,7 +175,7 @@ async function listOnHost(host: RemoteHost, directory: string): Promise<readonly
     .filter(Boolean)
     .map((line) => {
       const [name = '', size, json = ''] = line.split('\t')
-      return { name, content: jsonIn(json), bytes: Number(size) }
+      return { name, content: tryParseJson(json), bytes: Number(size) }
     })
 }
 
@@ -207,7 +207,7 @@ export async function readManifest(files: ReadableFiles, path: string): Promise<
 }
 
 const readJson = async (files: ReadableFiles, path: string): Promise<unknown> =>
-  jsonIn((await readWhole(files, path, 2 ** 20)).toString())
+  tryParseJson((await readWhole(files, path, 2 ** 20)).toString())
 
 /**
  * Argument: directory. Prints one line per manifest or timeline: name, size of the backup file (-1 if missing),

@@ -5,7 +5,7 @@ import type { TriedSetting } from '../files/refused-settings.ts'
  * and some boolean flags became feature gates.
  * Source: etcd's upgrade guide to 3.6, and `etcd --help` of 3.5.35, 3.6.16 and 3.7.3.
  */
-export function replacements(flag: string, value: string): TriedSetting | undefined {
+export function successorSettings(flag: string, value: string): TriedSetting | undefined {
   const gate = gates[flag]
   if (gate !== undefined) return { flag: 'feature-gates', value: `${gate}=${value}` }
   if (flag === 'log-output') return { flag: 'log-outputs', value }

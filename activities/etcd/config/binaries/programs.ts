@@ -23,11 +23,11 @@ export type Programs = Readonly<Partial<Record<ProgramName, BinaryDigest>>>
 /** Lists a directory on the worker's machine, or returns `undefined` if it does not exist. Throws `ActionError`. */
 export function listLocalPrograms(directory: string): Promise<readonly string[] | undefined> {
   return readdir(directory).catch((error: NodeJS.ErrnoException) =>
-    error.code === 'ENOENT' ? undefined : unreadable(directory, error),
+    error.code === 'ENOENT' ? undefined : throwUnreadable(directory, error),
   )
 }
 
-export function unreadable(path: string, error: unknown): never {
+export function throwUnreadable(path: string, error: unknown): never {
   throw new ActionError(`Could not read ${path} on the worker's machine: ${messageOf(error)}.`, {
     cause: error,
   })
@@ -39,7 +39,7 @@ export async function readLocalPrograms(directory: string): Promise<Programs | u
   if (!names) return undefined
   const measure = async (name: ProgramName) => {
     const path = join(directory, name)
-    return [name, await digestOf(path).catch((error: unknown) => unreadable(path, error))] as const
+    return [name, await digestOf(path).catch((error: unknown) => throwUnreadable(path, error))] as const
   }
   const present = programNames.filter((name) => names.includes(name))
   return Object.fromEntries(await Promise.all(present.map(measure)))

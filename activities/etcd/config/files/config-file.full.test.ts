@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../../../test/support/properties.ts'
 import { parse } from 'yaml'
 import { settingsIn, withSettings } from './config-file.ts'
-import { durationText, nanoseconds } from '../formats/go-duration.ts'
+import { goDurationText, nanoseconds } from '../formats/go-duration.ts'
 
 const environment = `# etcd of rack 1
 ETCD_NAME=m1
@@ -337,7 +337,7 @@ describe('laws', () => {
   test('a duration is written as it is read', () => {
     fc.assert(
       fc.property(fc.nat(9_000_000), fc.constantFrom(1, 1000, 1e6, 1e9), (count, factor) => {
-        expect(nanoseconds(durationText(count * factor))).toBe(count * factor)
+        expect(nanoseconds(goDurationText(count * factor))).toBe(count * factor)
       }),
     )
     expect([nanoseconds('1h30m'), nanoseconds('1.5s'), nanoseconds('5 m'), nanoseconds('m')]).toEqual([

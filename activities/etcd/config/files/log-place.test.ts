@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { judgeLog } from './log-place.ts'
+import { judgeLogLocation } from './log-place.ts'
 import type { EtcdLayout } from '../../../../dsl/etcd/layout.ts'
 
 const layout: EtcdLayout = {
@@ -34,5 +34,7 @@ test.each<[string, string | undefined, Partial<EtcdLayout>, string]>([
   ],
 ])('a log that lies %s', (_where, given, over, why) => {
   const settings = new Map(given === undefined ? [] : [['wal-dir', given]])
-  expect(judgeLog({ host: 'h1', layout: { ...layout, ...over }, settings, mounts: over.mounts })).toBe(why)
+  expect(
+    judgeLogLocation({ host: 'h1', layout: { ...layout, ...over }, settings, mounts: over.mounts }),
+  ).toBe(why)
 })

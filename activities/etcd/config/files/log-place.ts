@@ -11,7 +11,7 @@ export async function whyLogElsewhere(
   settings: SettingValues | undefined,
 ): Promise<string> {
   if (settings === undefined) return ''
-  return judgeLog({ host: host.name, layout, settings, mounts: await readMounts(host, layout) })
+  return judgeLogLocation({ host: host.name, layout, settings, mounts: await readMounts(host, layout) })
 }
 
 interface LogSeen {
@@ -21,7 +21,7 @@ interface LogSeen {
   readonly mounts: Mounts | undefined
 }
 
-export function judgeLog({ host, layout, settings, mounts }: LogSeen): string {
+export function judgeLogLocation({ host, layout, settings, mounts }: LogSeen): string {
   const inData = pathSeen(mounts, logOf({ dataDir: layout.dataDir }))
   const [actual, expected] = [settings.get('wal-dir') || inData, pathSeen(mounts, logOf(layout))]
   if (actual.replace(/\/+$/, '') === expected) return ''

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { attempt } from '../../../common/failure.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import type { EtcdMember } from '../../access/client/answers.ts'
@@ -33,7 +33,7 @@ export async function readPeerMembership(
 
 /** Parses the `/members` response. Source: etcd 3.4 to 3.7, the JSON names of `membership.Member`. */
 export function parsePeerMembers(text: string): readonly PeerMember[] | undefined {
-  const members = answer.safeParse(jsonIn(text)).data
+  const members = answer.safeParse(tryParseJson(text)).data
   return members?.map(({ peerURLs, clientURLs, ...member }) => ({
     ...member,
     peerUrls: peerURLs,

@@ -1,6 +1,6 @@
 import { childOf, stringIn, type YamlNode } from '../../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../../common/failure.ts'
-import { lineStart, newlineOf, nextLine } from '../formats/lines.ts'
+import { startOfLine, newlineOf, nextLine } from '../formats/lines.ts'
 import {
   changed,
   type SettingsEdit,
@@ -48,7 +48,7 @@ function argumentsIn(text: string): SettingsText {
   const { container } = podIn(text)
   const words = wordsIn(container)
   const last = words.at(-1)?.node
-  const bullet = last && text.slice(lineStart(text, last.range.start), last.range.start)
+  const bullet = last && text.slice(startOfLine(text, last.range.start), last.range.start)
   if (last === undefined || bullet === undefined || !/^\s*-\s+$/.test(bullet))
     throw new ActionError(
       'The etcd arguments cannot be edited in their current form. Put each argument on its own line, as kubeadm does.',
@@ -68,7 +68,7 @@ function argumentsIn(text: string): SettingsText {
 function variableSlots(container: YamlNode): readonly Slot[] {
   return variablesIn(container).flatMap(({ node, name, value }) => {
     const flag = flagOf(name)
-    const write = (to: string) => ({ ...placeOf(node), text: JSON.stringify(to) })
+    const write = (to: string) => ({ ...spanOfNode(node), text: JSON.stringify(to) })
     // etcd ignores an empty variable.
     return flag === undefined ? [] : [{ flag, value, way: 'variable', open: false, write, drop: write('') }]
   })
@@ -78,12 +78,12 @@ function flagSlots(text: string, container: YamlNode): readonly Slot[] {
   return flagsIn(wordsIn(container)).map(({ flag, value, word, own = word }) => {
     const [start, end] = [word.node.range.start, own.node.range.end]
     const write = (to: string) => ({ start, end, text: scalar(`--${flag}=${to}`) })
-    const drop = { start: lineStart(text, start), end: nextLine(text, end), text: '' }
+    const drop = { start: startOfLine(text, start), end: nextLine(text, end), text: '' }
     return { flag, value, way: 'flag', open: false, write, drop }
   })
 }
 
-const placeOf = ({ range }: YamlNode) => ({ start: range.start, end: range.end })
+const spanOfNode = ({ range }: YamlNode) => ({ start: range.start, end: range.end })
 
 /** Formats a string as a YAML scalar, quoting it only if necessary. */
 function scalar(value: string): string {
@@ -92,7 +92,10 @@ function scalar(value: string): string {
     : JSON.stringify(value)
 }
 
-const replaced = (node: YamlNode, value: string): SettingsEdit => ({ ...placeOf(node), text: scalar(value) })
+const replaced = (node: YamlNode, value: string): SettingsEdit => ({
+  ...spanOfNode(node),
+  text: scalar(value),
+})
 
 /** Converts host paths to container paths. Throws `ActionError` if the pod does not mount one of them. */
 function inContainer(text: string, changes: SettingChanges): SettingChanges {
@@ -123,6 +126,6 @@ function annotationEdits(text: string): readonly SettingsEdit[] {
 /** Updates the probes to match the listeners they target. */
 function probeEdits(before: string, text: string): readonly SettingsEdit[] {
   return probeChanges(podIn(text).container, podSettings(before), podSettings(text)).map(({ node, value }) =>
-    typeof value === 'number' ? { ...placeOf(node), text: String(value) } : replaced(node, value),
+    typeof value === 'number' ? { ...spanOfNode(node), text: String(value) } : replaced(node, value),
   )
 }

@@ -1,6 +1,6 @@
 import type { Precondition } from '../../../engine/action/action.ts'
 import { no, unknown, yes } from '../../../common/answer.ts'
-import { answerOf } from '../../../common/answer-of.ts'
+import { checkAsPrecondition } from '../../../common/answer-of.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { whyFailed } from '../../../host/ssh/remote-host.ts'
 import { type ConfigAsked, discovers, noMembers, planConfig, planSettings } from './config-plan.ts'
@@ -49,7 +49,9 @@ export const memberConfigurable: Precondition<OnHost & ConfigAsked> = {
     // Use a placeholder: the members may not be known yet, and the member list does not affect this check.
     const settings = { ...asked.settings, 'initial-cluster': '' }
     const anyMembers = { ...asked, initialCluster: ',', settings }
-    return answerOf(() => planConfig(clusterNamed(context.inventory, asked.cluster), anyMembers, context))
+    return checkAsPrecondition(() =>
+      planConfig(clusterNamed(context.inventory, asked.cluster), anyMembers, context),
+    )
   },
 }
 
@@ -67,5 +69,6 @@ export const settingsChangeable: Precondition<OnHost & Pick<ConfigAsked, 'settin
     'The host has a configuration file in which the settings can be changed. Nothing else on the host conflicts with those settings.',
   inputs: ['cluster', 'host', 'settings'],
   establishedBy: makeTheFile,
-  check: (asked, context) => answerOf(() => planSettings(etcdHost(asked, context), asked.settings)),
+  check: (asked, context) =>
+    checkAsPrecondition(() => planSettings(etcdHost(asked, context), asked.settings)),
 }

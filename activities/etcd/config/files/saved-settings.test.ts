@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { withoutSecrets } from './saved-settings.ts'
+import { harmlessSettings } from './saved-settings.ts'
 
 test('a backup keeps the settings that a new host needs, and nothing that could be a secret', () => {
   const kept = {
@@ -13,5 +13,5 @@ test('a backup keeps the settings that a new host needs, and nothing that could 
     discovery: 'x',
     'root-secret': 'x',
   }
-  expect(withoutSecrets(new Map(Object.entries({ ...kept, ...secrets })))).toEqual(kept)
+  expect(harmlessSettings(new Map(Object.entries({ ...kept, ...secrets })))).toEqual(kept)
 })

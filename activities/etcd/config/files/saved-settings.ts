@@ -31,7 +31,7 @@ export async function readSettingsToSave({
       readWrittenSettings(remote, layout),
       readEffectiveSettings(remote, layout),
     ])
-    return written && withoutSecrets(new Map([...elsewhere, ...written]))
+    return written && harmlessSettings(new Map([...elsewhere, ...written]))
   })
   const settings = 'value' in read ? read.value : undefined
   if (!settings || Buffer.byteLength(JSON.stringify(settings)) > mostBytes) return undefined
@@ -39,7 +39,7 @@ export async function readSettingsToSave({
 }
 
 /** Keeps only settings that are known to be harmless, because a manifest is not encrypted. Keys appear only as paths. */
-export const withoutSecrets = (all: SettingValues): SavedSettings['settings'] =>
+export const harmlessSettings = (all: SettingValues): SavedSettings['settings'] =>
   Object.fromEntries(
     [...all].filter(([flag]) => isClusterWide(flag) || isTlsSetting(flag) || others.test(flag)),
   )

@@ -1,11 +1,11 @@
-import { lineStart, newlineOf, nextLine } from './lines.ts'
+import { startOfLine, newlineOf, nextLine } from './lines.ts'
 import { doubleQuoted, encodings, singleQuoted } from './quotes.ts'
 import { shellAssignments } from './script-settings.ts'
 import { flagOf, type SettingsText, variableOf } from './settings-text.ts'
 import { shellCommands } from './shell-words.ts'
 import { unitWords } from './unit-words.ts'
 import { type Assignment, variableSlots } from './variable-slots.ts'
-import { joined, type Piece, piece, type Word } from './word.ts'
+import { joinPieces, type Piece, piece, type Word } from './word.ts'
 
 /** Parses a file of `ETCD_NAME=value` lines the way systemd parses a unit's `EnvironmentFile=`. */
 export function environmentSettings(text: string): SettingsText {
@@ -60,11 +60,11 @@ function fileAssignments(text: string): readonly Assignment[] {
       start: at,
       quoted,
       encoded: value.encoded,
-      ...joined([piece(`${name}=`, at, at + head.length), value], value.end),
+      ...joinPieces([piece(`${name}=`, at, at + head.length), value], value.end),
     }
     // systemd ignores a line with an invalid name, such as `export NAME`.
     if (/^[A-Za-z_]\w*$/.test(name))
-      found.push({ word, whole: { start: lineStart(text, at), end: nextLine(text, value.end) } })
+      found.push({ word, whole: { start: startOfLine(text, at), end: nextLine(text, value.end) } })
     at = value.end
   }
   return found
@@ -99,7 +99,7 @@ function fileValue(text: string, from: number): Value {
     }
   }
   const kept = pieces.filter((each) => each.end <= end)
-  return { ...joined(kept, Math.min(end, text.length)), encoded }
+  return { ...joinPieces(kept, Math.min(end, text.length)), encoded }
 }
 
 /** Quotes a value if necessary. Uses double quotes, which shells and systemd interpret the same way. */

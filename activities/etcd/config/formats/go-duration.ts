@@ -22,7 +22,7 @@ export function nanoseconds(text: string): number | undefined {
 }
 
 /** Formats a duration in the largest unit that gives a whole number. */
-export function durationText(ns: number): string {
+export function goDurationText(ns: number): string {
   if (ns === 0) return '0s'
   const [unit = 'ns', factor = 1] = [...units].find(([, size]) => ns % size === 0) ?? []
   return `${ns / factor}${unit}`

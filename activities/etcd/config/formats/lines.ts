@@ -1,5 +1,5 @@
 /** Returns the start of the line that contains a position. */
-export function lineStart(text: string, at: number): number {
+export function startOfLine(text: string, at: number): number {
   return text.lastIndexOf('\n', at - 1) + 1
 }
 

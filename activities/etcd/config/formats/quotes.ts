@@ -1,4 +1,4 @@
-import { joined, type Piece, piece } from './word.ts'
+import { joinPieces, type Piece, piece } from './word.ts'
 
 /** Parses a single-quoted string. `start` is the position of the opening quote. */
 export function singleQuoted(text: string, start: number): Piece {
@@ -8,7 +8,7 @@ export function singleQuoted(text: string, start: number): Piece {
     const at = start + 1 + index
     return piece(text[at] ?? '', at, at + 1)
   })
-  return joined(characters, Math.min(end + 1, text.length))
+  return joinPieces(characters, Math.min(end + 1, text.length))
 }
 
 /**
@@ -32,7 +32,7 @@ export function doubleQuoted(
     pieces.push(next)
     at = next.end
   }
-  return joined(pieces, Math.min(at + 1, text.length))
+  return joinPieces(pieces, Math.min(at + 1, text.length))
 }
 
 /** Escaping functions for double-quoted, single-quoted and unquoted text. */

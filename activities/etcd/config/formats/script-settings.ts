@@ -1,6 +1,6 @@
 import { ActionError } from '../../../common/failure.ts'
 import { etcdCommand, flagSlots, withFlags, withShells } from './etcd-command.ts'
-import { lineStart, nextLine } from './lines.ts'
+import { startOfLine, nextLine } from './lines.ts'
 import type { SettingsText } from './settings-text.ts'
 import { assignments, shellCommands } from './shell-words.ts'
 import { type Assignment, variableSlots } from './variable-slots.ts'
@@ -33,7 +33,7 @@ export function shellAssignments(
     const { words, alone } = assignments(command)
     const [first, last] = [command[0], command.at(-1)]
     if (!first || !last) return []
-    const [start, end] = [lineStart(script, first.start), nextLine(script, last.end)]
+    const [start, end] = [startOfLine(script, first.start), nextLine(script, last.end)]
     const bare = script.slice(start, first.start).trim() === '' && script.slice(last.end, end).trim() === ''
     return words.map((word) => ({
       word,

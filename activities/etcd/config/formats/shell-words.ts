@@ -1,6 +1,6 @@
 import { lineEnd } from '../../../../dsl/yaml/source.ts'
 import { doubleQuoted, encodings, singleQuoted } from './quotes.ts'
-import { assigned, inside, joined, type Piece, piece, type Word } from './word.ts'
+import { assigned, inside, joinPieces, type Piece, piece, type Word } from './word.ts'
 
 type Variables = ReadonlyMap<string, Word>
 
@@ -104,7 +104,7 @@ function shellWord(script: string, start: number, variables: Variables): Word {
     at = next.end
   }
   // Always advance past the start so that the caller's loop terminates.
-  const { text, places, open, end } = joined(pieces, Math.max(at, start + 1))
+  const { text, places, open, end } = joinPieces(pieces, Math.max(at, start + 1))
   return { start, end, text, places, open, quoted: shellQuoted, encoded: encodings[quote] ?? unchanged }
 }
 

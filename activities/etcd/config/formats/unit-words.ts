@@ -1,4 +1,4 @@
-import { inside, joined, type Piece, piece, type Word } from './word.ts'
+import { inside, joinPieces, type Piece, piece, type Word } from './word.ts'
 
 /** The values that systemd substitutes in a unit file. */
 export interface UnitFacts {
@@ -62,7 +62,7 @@ function unitWord(text: string, start: number, to: number, facts: UnitFacts): Wo
   }
   return {
     start,
-    ...joined(pieces, Math.max(at, start + 1)),
+    ...joinPieces(pieces, Math.max(at, start + 1)),
     quoted: (value) => special(unitQuoted(value)),
     encoded: (value) => special(unitEncoded(value, context)),
   }

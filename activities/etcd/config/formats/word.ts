@@ -32,7 +32,7 @@ export function piece(text: string, start: number, end: number, open = false): P
   return { text, places: Array.from({ length: text.length }, () => ({ start, end })), open, end }
 }
 
-export function joined(pieces: readonly Piece[], end: number): Piece {
+export function joinPieces(pieces: readonly Piece[], end: number): Piece {
   const text = pieces.map((each) => each.text).join('')
   return { text, places: pieces.flatMap(({ places }) => places), open: pieces.some(({ open }) => open), end }
 }

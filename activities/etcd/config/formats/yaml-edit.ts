@@ -1,13 +1,13 @@
 import { entryOf, type MapNode, type YamlEntry, type YamlNode } from '../../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../../common/failure.ts'
-import { lineStart, newlineOf, nextLine } from './lines.ts'
+import { startOfLine, newlineOf, nextLine } from './lines.ts'
 import { type SettingsEdit, spliced } from './settings-text.ts'
 
 /**
  * Changes one value in a YAML document, preserving comments, order and all other values byte for byte. `value` is
  * single-line YAML; null removes the entry.
  */
-export function withValue(
+export function withYamlValue(
   text: string,
   root: MapNode | undefined,
   place: readonly string[],
@@ -43,7 +43,7 @@ function deepest(map: MapNode, place: readonly string[], holder?: YamlEntry) {
 /** Removes an entry. An emptied map becomes `{}` because etcd rejects a section with no value. */
 function without(text: string, map: MapNode, entry: YamlEntry, holder?: YamlEntry): readonly SettingsEdit[] {
   if (isFlow(text, map)) return [rewritten(text, map, entry.key, null)]
-  const start = lineStart(text, entry.keyRange.start)
+  const start = startOfLine(text, entry.keyRange.start)
   const removal = { start, end: nextLine(text, valueEnd(text, entry)), text: '' }
   if (!holder || map.entries.length > 1) return [removal]
   const colon = text.indexOf(':', holder.keyRange.end) + 1
@@ -85,7 +85,7 @@ function valueEnd(text: string, { value, keyRange }: YamlEntry): number {
 }
 
 function indentOf(text: string, { keyRange }: YamlEntry): string {
-  return text.slice(lineStart(text, keyRange.start), keyRange.start).replace(/\S.*$/, '')
+  return text.slice(startOfLine(text, keyRange.start), keyRange.start).replace(/\S.*$/, '')
 }
 
 /** Returns the position of the `...` document end marker, or the end of the text if there is none. */

@@ -2,9 +2,9 @@ import { readYaml } from '../../../../dsl/yaml/read-yaml.ts'
 import type { MapNode, YamlNode } from '../../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../../common/failure.ts'
 import { isBoolean, isDuration, isNumber } from './flag-kinds.ts'
-import { durationText, nanoseconds } from './go-duration.ts'
+import { goDurationText, nanoseconds } from './go-duration.ts'
 import type { Found, SettingChanges } from './settings-text.ts'
-import { withValue } from './yaml-edit.ts'
+import { withYamlValue } from './yaml-edit.ts'
 import { flagAt, whyNotInYaml, yamlKeyPath, type YamlKeyPath } from './yaml-places.ts'
 
 /**
@@ -26,7 +26,7 @@ export function withYamlSettings(text: string, changes: SettingChanges): string 
     const place = yamlKeyPath(flag)
     if (!place)
       throw new ActionError(`${flag} cannot be set in the configuration file: ${whyNotInYaml(flag)}.`)
-    return withValue(result, rootOf(result), place, value === null ? null : yamlValue(flag, value))
+    return withYamlValue(result, rootOf(result), place, value === null ? null : yamlValue(flag, value))
   }, text)
 }
 
@@ -60,7 +60,7 @@ function flagValue(flag: string, node: Exclude<YamlNode, MapNode>): string | und
   if (node.kind === 'list')
     return node.items.map((item) => (item.kind === 'scalar' ? String(item.value ?? '') : '')).join(',')
   if (node.value === null) return undefined
-  if (typeof node.value === 'number' && isDuration(flag)) return durationText(node.value)
+  if (typeof node.value === 'number' && isDuration(flag)) return goDurationText(node.value)
   return node.style === 'plain' ? asBoolean(String(node.value)) : String(node.value)
 }
 

@@ -2,7 +2,7 @@ import type { Host } from '../../../../dsl/inventory/inventory.ts'
 import { certificateDirectories } from './client-certificate.ts'
 import type { ScannedHost } from './clusters.ts'
 import { type EtcdOnHost, etcdsOn } from './etcd-on-host.ts'
-import { type HostScan, parseHostScan, partsOf } from './host-look.ts'
+import { type HostScan, parseHostScan, outputSections } from './host-look.ts'
 import type { LoggedIn } from './log-in.ts'
 import { type FoundMembership, membershipIn, memberListArguments } from './membership.ts'
 import { rancherEtcds } from './rancher.ts'
@@ -16,11 +16,11 @@ export interface Answered extends Omit<ScannedHost, 'name' | 'named'> {
 
 /** Inspects a host and queries the members running on it for the member list. Read-only. */
 export async function scanHost(session: LoggedIn): Promise<Answered> {
-  const parts = [...partsOf(await session.read(lookScript))]
+  const parts = [...outputSections(await session.read(lookScript))]
   // The configuration files must be read first, because they specify where the certificates are.
   for (const wantedBy of [(etcd: EtcdOnHost) => etcd.wanted, certificateDirectories]) {
     const words = allEtcds(parseHostScan(parts)).flatMap(wantedBy)
-    if (words.length > 0) parts.push(...partsOf(await session.read(moreScript, ...words)))
+    if (words.length > 0) parts.push(...outputSections(await session.read(moreScript, ...words)))
   }
   const look = parseHostScan(parts)
   const etcds = allEtcds(look)

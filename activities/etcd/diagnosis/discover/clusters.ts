@@ -40,7 +40,7 @@ export interface SeenCluster {
 }
 
 /** Groups the members reported by the hosts into clusters. */
-export function clustersOf(hosts: readonly ScannedHost[]): readonly SeenCluster[] {
+export function groupIntoClusters(hosts: readonly ScannedHost[]): readonly SeenCluster[] {
   const anyRuns = hosts.some(({ etcds }) => etcds.some(({ process }) => process !== undefined))
   const memberships = hosts.flatMap((host) =>
     host.etcds.flatMap((etcd) => {
@@ -55,7 +55,7 @@ export function clustersOf(hosts: readonly ScannedHost[]): readonly SeenCluster[
     (one, other) => Number(other.certain) - Number(one.certain) || other.members.length - one.members.length,
   )
   return surest.flatMap(({ host, members, certain }) => {
-    const places = members.flatMap(({ peerUrls }) => peerUrls.map((url) => placeOf(host, url)))
+    const places = members.flatMap(({ peerUrls }) => peerUrls.map((url) => peerKey(host, url)))
     if (places.some((place) => taken.has(place))) return []
     places.forEach((place) => taken.add(place))
     const named = members.toSorted((one, other) => byName(one.name, other.name))
@@ -75,7 +75,7 @@ export const dataOwner = ({ look }: ScannedHost, { dataDir }: EtcdOnHost): strin
   dataDir === undefined ? undefined : look.data.get(dataDir)
 
 /** Returns a unique key for a peer URL. A loopback URL is qualified by host, because it differs from host to host. */
-const placeOf = (host: ScannedHost, url: string): string =>
+const peerKey = (host: ScannedHost, url: string): string =>
   isLoopback(hostOfUrl(url)) ? `${host.name} ${url}` : url
 
 function seatOf(hosts: readonly ScannedHost[], teller: ScannedHost, member: FoundMember): DiscoveredMember {

@@ -3,7 +3,7 @@ import { ActionError, attempt, InputError } from '../../../common/failure.ts'
 import { turns } from '../../../common/turns.ts'
 import { destinationOf } from '../../../host/ssh/ssh-words.ts'
 import { type Answered, scanHost } from './ask-host.ts'
-import { clustersOf, isAt, type ScannedHost } from './clusters.ts'
+import { groupIntoClusters, isAt, type ScannedHost } from './clusters.ts'
 import { type Discovery, discoveryOf } from './discovery.ts'
 import { createLogin, type Trust } from './log-in.ts'
 import { freeName, knownHost } from './names.ts'
@@ -65,7 +65,7 @@ export async function discover(options: DiscoverOptions): Promise<OpenDiscovery>
   try {
     await askAll(asking, named, true)
     if (hosts.length === 0) throw new ActionError(silent.map(({ why }) => why).join('\n'))
-    if (clustersOf(hosts).length === 0) await askAll(asking, await knownMembers(options), false)
+    if (groupIntoClusters(hosts).length === 0) await askAll(asking, await knownMembers(options), false)
     for (let next = await othersOf(asking); next.length > 0; next = await othersOf(asking))
       await askAll(asking, next, false)
     return {
@@ -172,7 +172,7 @@ async function othersOf(asking: Asking): Promise<readonly SshRoute[]> {
   for (const { host } of silent) tried.add(host.address)
   const [model] = hosts
   if (model === undefined || hosts.length + silent.length >= mostHosts) return []
-  const members = clustersOf(hosts)
+  const members = groupIntoClusters(hosts)
     .flatMap(({ seats }) => seats.filter(({ host }) => host === undefined))
     .map(({ member }) => ({ name: member.name, address: addressOf(member) }))
   const unknown = [...new Map(members.map((member) => [member.address, member])).values()]

@@ -2,7 +2,13 @@ import { withPath } from '../../../../dsl/inventory/backup-settings.ts'
 import type { FoundHost, FoundInventory } from './found-inventory.ts'
 import type { Host, Inventory, OpenSshSettings } from '../../../../dsl/inventory/inventory.ts'
 import { certificateFor } from './client-certificate.ts'
-import { type ScannedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
+import {
+  type ScannedHost,
+  byName,
+  groupIntoClusters,
+  type DiscoveredMember,
+  type SeenCluster,
+} from './clusters.ts'
 import { clusterEntryOf, managersOf } from './draw-cluster.ts'
 import { clusterNames, freeName, hostNames } from './names.ts'
 import { clusterRemarks, hostRemarks, type Silent, silentRemarks } from './remarks.ts'
@@ -30,7 +36,7 @@ interface Answers {
 /** Converts the collected data into inventory entries. */
 export function discoveryOf(answers: Answers) {
   const { hosts, silent, nowMs } = answers
-  const clusters = clustersOf(hosts)
+  const clusters = groupIntoClusters(hosts)
   const names = clusterNames(clusters, answers.inventory, answers.cluster)
   const absent = absentHosts(answers, clusters)
   const described = new Set(

@@ -9,7 +9,7 @@ import { etcdEndpoint } from '../../access/client/endpoint.ts'
 import { ifAnswered } from '../../access/client/errors.ts'
 import { tlsSource } from '../../access/client/tls-files.ts'
 import { tokenKeeper, withToken } from '../../access/client/token.ts'
-import { createDialer, partsOf } from '../../access/client/way.ts'
+import { createDialer, urlParts } from '../../access/client/way.ts'
 import type { Discovery } from './discovery.ts'
 
 /** Discovers a cluster through etcd's API alone. */
@@ -46,7 +46,7 @@ export async function discoverEndpoints(search: EndpointSearch): Promise<Discove
   if (lost)
     throw new ActionError(`No address was found for ${lost.member}. Pass an endpoint for each member.`)
   const seats = (isBalanced ? [{ member: 'any-member', url: first.url }] : located).map(({ member, url }) => {
-    const { address, port: clientPort, secure } = partsOf(url)
+    const { address, port: clientPort, secure } = urlParts(url)
     return {
       member,
       url,
@@ -112,11 +112,11 @@ async function locate(
   const named = given.find(({ answeredBy }) => answeredBy === id)
   if (named && given.length >= members.length) return { member, url: named.url }
   const isLocal = (url: string) =>
-    isLoopback(partsOf(url).address) || /^(0\.0\.0\.0|::)$/.test(partsOf(url).address)
+    isLoopback(urlParts(url).address) || /^(0\.0\.0\.0|::)$/.test(urlParts(url).address)
   const isShared = (url: string) => members.some((other) => other.id !== id && other.clientUrls.includes(url))
   // Credentials that were meant for TLS are never sent without it.
   const isUsable = (url: string) =>
-    isEndpoint(url) && partsOf(url).secure === partsOf(first).secure && (!isLocal(url) || isLocal(first))
+    isEndpoint(url) && urlParts(url).secure === urlParts(first).secure && (!isLocal(url) || isLocal(first))
   const own = clientUrls.filter((url) => isUsable(url) && !isShared(url))
   const before = search.former?.etcd[search.former.members[member] ?? '']
   const candidates = [...new Set([...(before ? [clientUrl(before)] : []), ...own])]
@@ -133,7 +133,7 @@ async function locate(
 type Answered = Awaited<ReturnType<typeof ask>>
 
 async function ask({ name, tls, auth }: EndpointSearch, url: string) {
-  const [host, timeouts] = [partsOf(url).address, timeoutsOf()]
+  const [host, timeouts] = [urlParts(url).address, timeoutsOf()]
   const opened = openChannel({
     host,
     url,

@@ -10,7 +10,7 @@ export type Container = Readonly<ReturnType<typeof containerFrom>>
 /** A section of a script's output: its kind, the rest of its header line, and its body. */
 export type OutputPart = readonly [kind: string, subject: string, text: string]
 
-export function partsOf(output: string): readonly OutputPart[] {
+export function outputSections(output: string): readonly OutputPart[] {
   return output
     .split('\n\u0001')
     .slice(1)

@@ -6,7 +6,7 @@ import { LoginRefused } from '../../../host/ssh/login.ts'
 import { UnknownHostKeyError } from '../../../host/ssh/ssh2-login.ts'
 import { createHosts } from '../../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
-import { partsOf, valuesIn } from './host-look.ts'
+import { outputSections, valuesIn } from './host-look.ts'
 import type { SshRoute } from './ssh-target.ts'
 import { shellScript } from '../../../common/shell-script.ts'
 import { outputOf } from '../../access/host/ask.ts'
@@ -159,7 +159,7 @@ async function maySudo(remote: RemoteHost, { ssh }: Host): Promise<boolean> {
 
 async function login(host: RemoteHost) {
   const output = await read(host, false, loginScript, [])
-  const values = valuesIn(partsOf(output).find(([kind]) => kind === 'login')?.[2] ?? '')
+  const values = valuesIn(outputSections(output).find(([kind]) => kind === 'login')?.[2] ?? '')
   const [system = 'unknown'] = values('system')
   if (system === 'Linux') return values
   throw new ActionError(`${host.name} runs ${system}, but only Linux hosts are supported.`)

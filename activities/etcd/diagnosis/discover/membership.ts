@@ -1,7 +1,7 @@
 import { parsePeerMembers } from '../../config/files/peer-membership.ts'
 import { isLoopback, normalAddress } from '../../../../dsl/util/address.ts'
 import type { EtcdOnHost } from './etcd-on-host.ts'
-import { type OutputPart, partsOf } from './host-look.ts'
+import { type OutputPart, outputSections } from './host-look.ts'
 import { hostnameOf, urlsIn } from '../../config/formats/urls.ts'
 
 export interface FoundMember {
@@ -38,7 +38,7 @@ export function memberListArguments({ settings }: EtcdOnHost): readonly string[]
 
 /** Parses the output of ask-members.sh. Returns undefined if the member did not respond. */
 export function membershipIn(output: string): FoundMembership | undefined {
-  const answers = partsOf(output).flatMap(membersOf)
+  const answers = outputSections(output).flatMap(membersOf)
   return answers.length === 0 ? undefined : { members: answers, certain: true }
 }
 

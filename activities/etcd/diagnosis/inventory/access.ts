@@ -2,7 +2,7 @@ import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { type Answer, no, unknown, yes } from '../../../common/answer.ts'
 import { InputError } from '../../../common/failure.ts'
 import type { Environment } from '../../../engine/action/environment.ts'
-import { failureOf } from '../../access/client/errors.ts'
+import { etcdErrorOf } from '../../access/client/errors.ts'
 import { isRejection } from '../../quorum/status/serving.ts'
 
 export interface AccessCheck {
@@ -19,7 +19,7 @@ export interface AccessCheck {
 export async function checkAccess({ etcd }: Environment, cluster: Cluster): Promise<AccessCheck> {
   const ask = (host: string) => etcd.cluster(cluster).endpoint(host).hash(Number.MAX_SAFE_INTEGER)
   try {
-    const failures = await Promise.all(Object.values(cluster.members).map((host) => failureOf(ask(host))))
+    const failures = await Promise.all(Object.values(cluster.members).map((host) => etcdErrorOf(ask(host))))
     if (failures.some((failure) => failure === undefined || failure.code === 'futureRevision'))
       return { answer: yes, needsLogin: false }
     const rejection = failures.find(isRejection)

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
-import { isRemoved, readFence } from '../../access/managers/fence-note.ts'
+import { isFenceRemoved, readFence } from '../../access/managers/fence-note.ts'
 import { readServiceState } from '../../access/managers/manager.ts'
 import { inspectCurrentMembers } from '../../quorum/status/as-it-is.ts'
 import { formerIdsOn, findOccupant, whyForeign } from '../../quorum/guards/occupant.ts'
@@ -61,7 +61,7 @@ async function checkFences(cluster: Cluster, context: ActionContext) {
   const isDamaged = async (host: string): Promise<boolean> => {
     const { remote, layout } = etcdHost({ cluster, host }, context)
     const [fence, isSpare] = [await readFence(remote, layout), memberOn(cluster, host) === undefined]
-    if (isSpare && isRemoved(fence)) return (await readServiceState(remote, layout)) !== 'running'
+    if (isSpare && isFenceRemoved(fence)) return (await readServiceState(remote, layout)) !== 'running'
     if (fence.state !== 'damaged') return false
     return isSpare || (await readServiceState(remote, layout)) !== 'running'
   }

@@ -13,7 +13,7 @@ import type { Inspection } from '../../quorum/status/inspection.ts'
 import { peerUrl } from '../../../../dsl/etcd/layout.ts'
 
 export const memberPlaces: MemberPlaces = {
-  placeOf,
+  placeOf: memberLocation,
   askHosts,
   async askQuorum({ etcd }, asked, withScheme, signal) {
     const options = { hash: false, ...(signal && { signal }) }
@@ -23,7 +23,7 @@ export const memberPlaces: MemberPlaces = {
   },
 }
 
-function placeOf(cluster: Cluster, member: string): string | undefined {
+function memberLocation(cluster: Cluster, member: string): string | undefined {
   const host = own(cluster.members, member)
   const layout = host === undefined ? undefined : cluster.etcd[host]
   return layout && `${host} (${peerUrl(layout)})`
@@ -42,7 +42,7 @@ function isAsExpected(cluster: Cluster, member: string, seen: Inspection, withSc
   if (owner === host) return yes
   if (hostOfPeer(cluster, view) !== host)
     return no(
-      `${member} is on ${owner ?? 'a host'} (${peerUrls.join(', ')}), not ${placeOf(cluster, member)}`,
+      `${member} is on ${owner ?? 'a host'} (${peerUrls.join(', ')}), not ${memberLocation(cluster, member)}`,
     )
   // The peer URL has a DNS name, which does not tell the host.
   return view.host === host && view.serves === 'yes' ? yes : unknown(`${member} does not respond on ${host}`)

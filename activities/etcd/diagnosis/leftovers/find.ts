@@ -14,7 +14,7 @@ import { clusterNamed } from '../../../common/look-up.ts'
 import { backupLocations, findBackups } from '../../backup/snapshots/store.ts'
 import { findLostBackups } from '../../backup/history/lost-backups.ts'
 import { withLogEvidence } from '../../backup/history/member-data.ts'
-import { placeOf } from '../../backup/history/place.ts'
+import { positionInHistory } from '../../backup/history/place.ts'
 import { servingHost } from '../../backup/history/served.ts'
 
 /**
@@ -77,7 +77,9 @@ async function withPlaces<Facts extends LeftoverFacts>(
     const data = holds?.identity &&
       isContinued(one, live) && { host, path, wal: holds.log, ...holds.identity }
     placed.push(
-      data ? { ...one, place: placeOf(await withLogEvidence(serving, data), served, lost.length > 0) } : one,
+      data
+        ? { ...one, place: positionInHistory(await withLogEvidence(serving, data), served, lost.length > 0) }
+        : one,
     )
   }
   return placed

@@ -15,7 +15,7 @@ import { readDataDirectories } from '../../access/host/data-directories.ts'
 import { measureClockOffset } from '../../access/host/facts.ts'
 import { readWalSegment } from '../../access/host/wal-end.ts'
 import type { Identity } from '../../access/host/wal-head.ts'
-import { isRemoved, readFence } from '../../access/managers/fence-note.ts'
+import { isFenceRemoved, readFence } from '../../access/managers/fence-note.ts'
 import { readLastStart, readLeaderLoss } from '../../access/managers/last-start.ts'
 import { readServiceState, serviceManager } from '../../access/managers/manager.ts'
 import { readOwner } from '../../access/managers/owner.ts'
@@ -28,7 +28,7 @@ import { ownDirectory } from '../../backup/snapshots/store.ts'
 import type { EtcdHost } from '../../access/host/etcd-host.ts'
 import type { EtcdLayout } from '../../../../dsl/etcd/layout.ts'
 import { lacksLogin } from '../../access/client/pool.ts'
-import { failureOf } from '../../access/client/errors.ts'
+import { etcdErrorOf } from '../../access/client/errors.ts'
 
 type Facts = Partial<ObservedHost>
 
@@ -102,7 +102,7 @@ export async function observeHost(target: EtcdHost, details: boolean, setup = fa
 async function readService(host: RemoteHost, layout: EtcdLayout, isSpare: boolean): Promise<Facts> {
   const [service, fence] = await Promise.all([readServiceState(host, layout), readFence(host, layout)])
   const { run, at } = fence
-  const state = isSpare && service !== 'running' && isRemoved(fence) ? 'damaged' : fence.state
+  const state = isSpare && service !== 'running' && isFenceRemoved(fence) ? 'damaged' : fence.state
   // A running etcd shows that a note is outdated.
   if (state === 'down' || (!serviceManager(layout.service).fenced && service !== 'stopped'))
     return { service }
@@ -111,7 +111,7 @@ async function readService(host: RemoteHost, layout: EtcdLayout, isSpare: boolea
 
 /** Asks etcd itself, because it keeps running when RKE2's unit is stopped. Source: rancher/rke2#963. */
 async function askIfRunning({ name, cluster, context }: EtcdHost): Promise<Facts> {
-  const failure = await failureOf(
+  const failure = await etcdErrorOf(
     context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }),
   )
   return { service: !failure ? 'running' : failure.silence === 'refused' ? 'stopped' : 'unknown' }

@@ -3,7 +3,7 @@ import { whyWorkHostUnfit } from '../../backup/snapshots/work-host.ts'
 import { type ClusterScope, memberHosts } from '../../access/host/etcd-host.ts'
 import { observeDatabases } from './databases.ts'
 import { observeHost } from './host.ts'
-import { observeMembers, observeQuorum, readOwnCertificates } from './members.ts'
+import { queryMembers, observeQuorum, readOwnCertificates } from './members.ts'
 import type { Observation } from './observation.ts'
 import { observePatroni } from './patroni.ts'
 
@@ -15,7 +15,7 @@ export async function observeManaged(
 ): Promise<Observation> {
   const { cluster, context } = scope
   const [members, hosts, own] = await Promise.all([
-    observeMembers(scope, hash).then((answers) => observeQuorum(scope, answers)),
+    queryMembers(scope, hash).then((answers) => observeQuorum(scope, answers)),
     Promise.all(memberHosts(cluster, context).map((host) => observeHost(host, true))),
     readOwnCertificates(cluster),
   ])

@@ -16,7 +16,7 @@ type ObservedMembers = Pick<Observation, 'at' | 'etcd' | 'slow' | 'unknown' | 'u
 }
 
 /** Queries the members. Never throws on member errors. */
-export async function observeMembers(scope: ClusterScope, hash: boolean): Promise<ObservedMembers> {
+export async function queryMembers(scope: ClusterScope, hash: boolean): Promise<ObservedMembers> {
   try {
     const answers = await askAfterElection(scope, hash)
     const at = new Date().toISOString()

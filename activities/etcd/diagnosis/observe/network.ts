@@ -4,7 +4,7 @@ import { attempt } from '../../../common/failure.ts'
 import { type Port, probePorts } from '../../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
-import { partsOf } from '../../access/client/way.ts'
+import { urlParts } from '../../access/client/way.ts'
 import type { NetworkPath, Observation, ObservedHost } from './observation.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { shellScript } from '../../../common/shell-script.ts'
@@ -27,7 +27,7 @@ export async function observeNetwork(
     const own = ['', to].includes(peerHost) ? peerUrls : []
     const used = (peerUrls.length === 0 ? ((await hosts.get(to))?.advertised ?? []) : own)
       .filter((url) => URL.canParse(url))
-      .map(partsOf)
+      .map(urlParts)
       .filter((url) => url.address === address || !isLoopback(url.address))
     return used.length > 0 ? used.map((url) => ({ ...url, to })) : [{ to, address, port }]
   }

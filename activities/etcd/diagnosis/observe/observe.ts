@@ -9,7 +9,7 @@ import { podManifestOf } from '../../access/managers/static-pod.ts'
 import { inspectHostAddresses, withNewAddresses } from '../../config/addresses/look.ts'
 import { observeDatabases } from './databases.ts'
 import { observeHost, readPeerUrlsFromPeerPort, readStoppedData } from './host.ts'
-import { observeMembers, observeQuorum, readOwnCertificates } from './members.ts'
+import { queryMembers, observeQuorum, readOwnCertificates } from './members.ts'
 import { findMoves } from './moves.ts'
 import { observeNetwork } from './network.ts'
 import { examineStart } from './next-start.ts'
@@ -58,7 +58,7 @@ async function observeOnce(
 ): Promise<Observation> {
   const { context, cluster } = scope
   const names = [...hostsOf(cluster), ...((details && cluster.leftOut) || [])]
-  const asked = observeMembers(scope, hash)
+  const asked = queryMembers(scope, hash)
   const hostNamed = (host: string) => etcdHost({ cluster, host }, context)
   const byHost = new Map(names.map((name) => [name, observeHost(hostNamed(name), details, setup)]))
   const [members, before, network, own] = await Promise.all([

@@ -30,7 +30,7 @@ interface Checked extends InventoryCheck {
  * Observes a cluster as etcd-inspect does. Returns its differences from the inventory and its urgent findings.
  * Read-only. Throws `InputError` for an unknown cluster.
  */
-export async function checkInventory(environment: Environment, name: string): Promise<Checked> {
+export async function compareWithInventory(environment: Environment, name: string): Promise<Checked> {
   const run = { id: 'inventory-check', key: 'inventory-check', runbook: '', hash: '' }
   const reading = await createReadingContext(environment, { run }, new AbortController().signal)
   const cluster = clusterNamed(reading.inventory, name)

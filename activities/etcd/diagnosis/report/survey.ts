@@ -9,7 +9,7 @@ import { askingEachHostOnce, observe, type Parts } from '../observe/observe.ts'
 import { diagnose } from '../rules/diagnose.ts'
 import { planRemedies } from '../../../engine/action/check-remedies.ts'
 import { sshLine } from './ssh-line.ts'
-import { hostLines, memberLines, networkLines, summaryOf } from './tables.ts'
+import { hostLines, memberTableLines, networkLines, clusterSummary } from './tables.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
 import { withinTime } from '../../../common/within-time.ts'
 import { clusterHistory, noHistory } from '../../backup/history/copy.ts'
@@ -97,7 +97,7 @@ export const survey = defineAction({
           : seen,
         findings,
       ),
-      summary: summaryOf(seen),
+      summary: clusterSummary(seen),
       workHost: cluster.managed?.workHost ?? '',
       warnings: backupWarnings(cluster),
       findings: [...findings],
@@ -110,7 +110,7 @@ export const survey = defineAction({
           reason === 'member-behind-balancer' ? `${why}.` : [],
         ),
       ],
-      memberLines: memberLines(seen),
+      memberLines: memberTableLines(seen),
       hostLines: hostLines(seen),
       networkLines: networkLines(seen),
       hosts: z.array(z.object(hostSeen.shape)).parse(seen.hosts),

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals'
-import { hostLines, memberLines, networkLines, summaryOf } from './tables.ts'
+import { hostLines, memberTableLines, networkLines, clusterSummary } from './tables.ts'
 import { down, type Sample, sampleSurvey, silent } from '../../../../test/support/samples/survey.ts'
 
 const report = (sample: Sample): string => {
   const seen = sampleSurvey(sample)
-  const parts = [[summaryOf(seen)], memberLines(seen), hostLines(seen), networkLines(seen)]
+  const parts = [[clusterSummary(seen)], memberTableLines(seen), hostLines(seen), networkLines(seen)]
   return `\n${parts.map((lines) => lines.join('\n')).join('\n\n')}\n`
 }
 
@@ -102,6 +102,6 @@ test('nothing is known', () => {
 
 test('a member that refuses new clients is not counted as healthy', () => {
   const seen = { ...sampleSurvey({}), running: [{ host: 'h2', closed: 'Closed.', cause: '', warnings: '' }] }
-  expect(summaryOf(seen)).toMatch(/^demo: 2 of 3 members healthy, 1 CLOSED TO NEW CLIENTS,/)
-  expect(memberLines(seen)[2]).toMatch(/follower, UNHEALTHY/)
+  expect(clusterSummary(seen)).toMatch(/^demo: 2 of 3 members healthy, 1 CLOSED TO NEW CLIENTS,/)
+  expect(memberTableLines(seen)[2]).toMatch(/follower, UNHEALTHY/)
 })

@@ -13,7 +13,15 @@ const closedHosts = (running: Observation['running']): readonly string[] =>
   running.filter(({ closed }) => closed !== '').map(({ host }) => host)
 
 /** Summarizes the cluster in one line. */
-export function summaryOf({ hosts, cluster, etcd, quorum, running, history, managed }: Observation): string {
+export function clusterSummary({
+  hosts,
+  cluster,
+  etcd,
+  quorum,
+  running,
+  history,
+  managed,
+}: Observation): string {
   const closed = closedHosts(running)
   if (etcd.split) return `${cluster}: MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
   const healthy = etcd.members.filter((one) => one.healthy && !closed.includes(one.host)).length
@@ -50,7 +58,7 @@ export function summaryOf({ hosts, cluster, etcd, quorum, running, history, mana
 }
 
 /** Formats the member table as lines of text. */
-export function memberLines({ etcd, databases, hosts, running }: Observation): string[] {
+export function memberTableLines({ etcd, databases, hosts, running }: Observation): string[] {
   return table(
     ['member', 'host', 'state', 'version', 'lag', 'database', 'unused', 'quota'],
     etcd.members.map((member) => {

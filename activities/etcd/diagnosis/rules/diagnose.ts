@@ -3,7 +3,7 @@ import { explain, type RuleFinding, found, upkeep, type FindingContext } from '.
 import { run } from '../../findings/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 import { judgeHistory, judgeBackupLag } from './history.ts'
-import { judgeDisks, judgeHosts, judgeLeftovers, judgeNextStart } from './hosts.ts'
+import { judgeDisks, judgeHosts, judgeLeftovers, nextStartFindings } from './hosts.ts'
 import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
 import { judgePeering } from './peers.ts'
@@ -41,7 +41,7 @@ export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine'])
 }
 
 function withQuorum(seen: Observation): readonly RuleFinding[] {
-  const nextStart = seen.hosts.flatMap(judgeNextStart)
+  const nextStart = seen.hosts.flatMap(nextStartFindings)
   const hasScript = ({ remedies }: RuleFinding): boolean => remedies.some((remedy) => 'script' in remedy)
   const { stopped: hosts } = seen.controlPlane
   const restart = run('kubernetes-restore', confirming(seen.hosts))
@@ -74,7 +74,7 @@ function withoutQuorum(seen: Observation): readonly RuleFinding[] {
       .filter(({ started, isLearner }) => !started && !isLearner)
       .map(({ id, peerUrls }) => found('voter-never-started', { id, peerUrls })),
     ...others.flatMap((host) => (hasEnded(host) ? judgeEnded(seen, host) : (judgePeering(seen, host) ?? []))),
-    ...seen.hosts.flatMap(judgeNextStart),
+    ...seen.hosts.flatMap(nextStartFindings),
     ...judgeHosts(seen).filter(isOther),
   ]
 }

@@ -26,7 +26,7 @@ function judgeReach({ cluster, etcd }: Observation, seen: ObservedHost): RuleFin
   return upkeep(found('host-unreachable', { host, member, ssh: seen.why }))
 }
 
-/** The fence of a running member must be removed, not rewritten; see `judgeNextStart`. */
+/** The fence of a running member must be removed, not rewritten; see `nextStartFindings`. */
 function judgeFence({ host, member, service, fenceDamaged }: ObservedHost): RuleFinding | undefined {
   if (!fenceDamaged || (member !== '' && service === 'running')) return undefined
   return upkeep(found('fence-damaged', { host }, run('etcd-fence-returned')))
@@ -156,7 +156,7 @@ function judgeClocks(hosts: readonly ObservedHost[]): readonly RuleFinding[] {
 }
 
 /** Finds anything that will break or alter the next start of a running member. */
-export function judgeNextStart(seen: ObservedHost): readonly RuleFinding[] {
+export function nextStartFindings(seen: ObservedHost): readonly RuleFinding[] {
   const { host, member, obstacles, certificates } = seen
   const fenced = seen.fenced || seen.fenceDamaged
   if (seen.service !== 'running' && !obstacleOf(seen, 'outside')) return []

@@ -6,7 +6,7 @@ import { afterRepair, ifRepairFails, type Proposal, run } from '../../findings/r
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgePeering, renewCertificates } from './peers.ts'
 import { replacements } from './replacement.ts'
-import { blockers, hasEnded, isFull, obstacleOf, standingOf, reachOf } from './standing.ts'
+import { blockers, hasEnded, isFull, obstacleOf, classifyHost, reachOf } from './standing.ts'
 
 /** Diagnoses an unresponsive voting member of a cluster that still has quorum. */
 export function judgeUnresponsive(seen: Observation, view: MemberView, host: ObservedHost): RuleFinding {
@@ -49,7 +49,7 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
   const { member, service, lastStart, fencedBy } = host
   const fenced = host.fenced || host.fenceDamaged
   const ended: Ended = { member, host: host.host, service, exit: lastStart.cause, log: lastStart.text }
-  const standing = standingOf(host)
+  const standing = classifyHost(host)
   const replace = replacements(seen, host)
   const stale = obstacleOf(host, 'stale-data')
   if (standing === 'empty') return found('member-data-missing', ended, ...replace)

@@ -1,4 +1,4 @@
-import { type RuleFinding, found, messageOf } from '../../findings/explain.ts'
+import { type RuleFinding, found, findingMessage } from '../../findings/explain.ts'
 import type { Lost } from '../../findings/quorum.ts'
 import { afterRepair, ifRepairFails, run, type RunProposal } from '../../findings/remedies.ts'
 import { setAsideByRestore } from '../observe/moves.ts'
@@ -6,7 +6,7 @@ import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgePeering, renewCertificates } from './peers.ts'
 import { hasExpired, judgeEnded, renewal, troubleOf, whyUnknown } from './member-down.ts'
 import { confirming } from './replacement.ts'
-import { clusterOn, type HostStanding, isUnmounted, standingOf } from './standing.ts'
+import { clusterOn, type HostStanding, isUnmounted, classifyHost } from './standing.ts'
 import { copyText, lostCopies } from '../../backup/history/copy.ts'
 import { newerTexts, restoreOver } from './history.ts'
 import { hasOwnWrites } from '../../backup/history/place.ts'
@@ -36,7 +36,7 @@ export const clusterOfMembers = (hosts: readonly ObservedHost[]): string =>
 export function hostsThat({ hosts }: Pick<Observation, 'hosts'>, ...standings: readonly HostStanding[]) {
   const members = hosts.filter(({ member }) => member !== '')
   const own = new Set(['', clusterOfMembers(hosts)])
-  return members.filter((host) => own.has(clusterOn(host)) && standings.includes(standingOf(host)))
+  return members.filter((host) => own.has(clusterOn(host)) && standings.includes(classifyHost(host)))
 }
 
 /**
@@ -117,7 +117,7 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
   const [broken] = hostsThat(seen, 'repair')
   const start = run('etcd-recover', confirming(seen.hosts))
   const repair = (host: ObservedHost, cause: RuleFinding, ...more: readonly RunProposal[]) => {
-    const evidence = { ...lost, host: host.host, cause: cause.code, detail: messageOf(cause) }
+    const evidence = { ...lost, host: host.host, cause: cause.code, detail: findingMessage(cause) }
     return none(found('quorum-needs-repair', evidence, ...cause.remedies, ...more))
   }
   // Force a start, because the old error stays in etcd's log after a repair and would be diagnosed again.

@@ -11,7 +11,7 @@ export type HostStanding =
   'runs' | 'startable' | 'repair' | 'failed' | 'damaged' | 'empty' | 'unknown' | 'unreachable'
 
 /** Classifies a host. Every rule for a member that is down uses this classification. */
-export function standingOf(host: ObservedHost): HostStanding {
+export function classifyHost(host: ObservedHost): HostStanding {
   const { data, lastStart, memberId } = host
   if (host.status) return 'runs'
   if (!host.reachable) return 'unreachable'

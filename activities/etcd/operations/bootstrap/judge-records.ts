@@ -28,8 +28,11 @@ export function judgeRecords(members: readonly Member[], seen: RecordsSeen): rea
   const { on, wanted, other, answer, stray, addresses } = seen
   if (answer.kind === 'failed') return [`${on} could not look up ${wanted}: ${answer.why}.`]
   if (answer.kind === 'none') return [`${wanted} has no SRV records (queried from ${on}). Create them.`]
-  const expected = members.map(({ name, layout }) => ({ name, at: placeOf(layout.address, layout.peerPort) }))
-  const found = answer.records.map(({ target, port }) => placeOf(target, port))
+  const expected = members.map(({ name, layout }) => ({
+    name,
+    at: recordTarget(layout.address, layout.peerPort),
+  }))
+  const found = answer.records.map(({ target, port }) => recordTarget(target, port))
   return problemsOf(
     expected
       .filter(({ at }) => !found.includes(at))
@@ -53,6 +56,6 @@ export function judgeRecords(members: readonly Member[], seen: RecordsSeen): rea
   )
 }
 
-function placeOf(name: string, port: number): string {
+function recordTarget(name: string, port: number): string {
   return `${normalAddress(name)}:${port}`
 }

@@ -2,7 +2,7 @@ import type { ActionContext, Precondition } from '../../../engine/action/action.
 import { type Answer, no, unlessProblems, yes } from '../../../common/answer.ts'
 import {
   type CopyManifest,
-  readManifest,
+  listForCopy,
   requireSource,
   sizeOf,
   UnfitDirectory,
@@ -73,7 +73,7 @@ async function roomForCopy(asked: Ends, context: ActionContext): Promise<Answer>
   const staged = async () => {
     const { data, log } = await findStaging(host, layout, context.run)
     const paths = log === '' ? [data] : [data, log]
-    return Promise.all(paths.map(async (path) => ({ path, bytes: sizeOf(await readManifest(host, path)) })))
+    return Promise.all(paths.map(async (path) => ({ path, bytes: sizeOf(await listForCopy(host, path)) })))
   }
   const [sources, copies] = await Promise.all([sourcesOf(asked, context).catch(noneIfUnfit), staged()])
   return hasRoom(
@@ -97,7 +97,7 @@ function sourcesOf({ cluster, from }: Source, context: ActionContext): Promise<r
   const { remote, layout } = etcdHost({ cluster, host: from }, context)
   const paths = [layout.dataDir, externalWalDir(layout)].filter((path) => path !== undefined)
   return Promise.all(
-    paths.map(async (path) => requireSource(await readManifest(remote, path), `${path} on ${from}`)),
+    paths.map(async (path) => requireSource(await listForCopy(remote, path), `${path} on ${from}`)),
   )
 }
 

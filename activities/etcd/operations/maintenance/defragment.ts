@@ -111,7 +111,7 @@ export const defragment = defineAction({
     const host = hostOfMember(clusterNamed(context.inventory, name), member)
     const endpoint = context.cluster(name).endpoint(host)
     const before = await servingStatus(context, endpoint, { member, atMostMs: longestMs(0) })
-    if (isCompact(before)) return { member, ...figuresOf(before, before, 0), done: false }
+    if (isCompact(before)) return { member, ...defragmentResult(before, before, 0), done: false }
     const atMostMs = longestMs(before.dbSizeBytes)
     const startedMs = Date.now()
     const lostAnswer = await sendOnce(context, endpoint, atMostMs)
@@ -121,11 +121,11 @@ export const defragment = defineAction({
         `The defragmentation of ${member} failed: ${lostAnswer.message} The member is serving, but its database is still ${bytesText(after.dbSizeBytes)}. Check its recent log entries, then retry.`,
         { cause: lostAnswer },
       )
-    return { member, ...figuresOf(before, after, Date.now() - startedMs), done: true }
+    return { member, ...defragmentResult(before, after, Date.now() - startedMs), done: true }
   },
 })
 
-function figuresOf(before: EndpointStatus, after: EndpointStatus, tookMs: number) {
+function defragmentResult(before: EndpointStatus, after: EndpointStatus, tookMs: number) {
   const [beforeBytes, afterBytes] = [before.dbSizeBytes, after.dbSizeBytes]
   const freedBytes = Math.max(0, beforeBytes - afterBytes)
   return { beforeBytes, afterBytes, freedBytes, tookMs, text: freedText(freedBytes, beforeBytes, tookMs) }

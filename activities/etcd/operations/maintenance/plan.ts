@@ -8,7 +8,7 @@ import {
   reclaimableBytes,
   judgeDefragmentation,
 } from '../../quorum/status/fragmentation.ts'
-import { messageOf } from '../../findings/explain.ts'
+import { findingMessage } from '../../findings/explain.ts'
 import { judgeQuotas } from '../../diagnosis/rules/quota.ts'
 import { readQuotaBytes } from '../../quorum/status/metrics.ts'
 import { databaseText } from './sentences.ts'
@@ -101,7 +101,7 @@ export const maintenancePlan = defineAction({
       advice: [
         ...judgeQuotas(
           members.map((each) => ({ ...each, member: each.name, sizeBytes: each.dbSizeBytes })),
-        ).map(messageOf),
+        ).map(findingMessage),
         ...members
           .filter(({ quotaBytes }) => quotaBytes === 0)
           .map((each) => `The quota of ${each.name} is unknown. Run etcd-inspect for the reason.`),

@@ -2,9 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { timeoutsOf } from '../../../../dsl/inventory/timeouts.ts'
 import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
-import { answerOf } from '../../../common/answer-of.ts'
+import { checkAsPrecondition } from '../../../common/answer-of.ts'
 import { RefusedError, UnknownOutcomeError } from '../../../common/failure.ts'
-import { type EtcdError, failureOf } from '../../access/client/errors.ts'
+import { type EtcdError, etcdErrorOf } from '../../access/client/errors.ts'
 import { settleMs } from '../../quorum/guards/member-change.ts'
 import { minorOf } from '../../access/client/versions.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
@@ -43,7 +43,7 @@ export const downgrade = defineAction({
       inputs: ['cluster', 'action', 'version'],
       onAnyHost: true,
       establishedBy: ['etcd.downgrade', 'service.start', 'service.startTogether', 'service.restart'],
-      check: (asked, context) => answerOf(() => plannedDowngrade(asked, context)),
+      check: (asked, context) => checkAsPrecondition(() => plannedDowngrade(asked, context)),
     },
   ],
   run: async (asked, context) => {
@@ -54,7 +54,7 @@ export const downgrade = defineAction({
     const options = { timeoutMs, signal: context.signal }
     if (action === 'validate' && before !== target) await endpoint.downgrade(action, target, options)
     if (action === 'validate' || before === target) return { downgradeTo: before, changed: false }
-    const failure = await failureOf(endpoint.downgrade(action, target, options))
+    const failure = await etcdErrorOf(endpoint.downgrade(action, target, options))
     if (failure && !failure.ambiguous && !isDone(failure, action)) throw failure
     if (failure) await settle(context, asked, target, failure)
     return { downgradeTo: target, changed: true }

@@ -5,12 +5,12 @@ import { type ActionContext, defineAction } from '../../../engine/action/action.
 import { ActionError, RefusedError } from '../../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../../common/look-up.ts'
 import { until } from '../../../common/until.ts'
-import { failureOf } from '../../access/client/errors.ts'
+import { etcdErrorOf } from '../../access/client/errors.ts'
 import type { Inspection, MemberView } from '../../quorum/status/inspection.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
 import { yes } from '../../../common/answer.ts'
-import { answerOf } from '../../../common/answer-of.ts'
+import { checkAsPrecondition } from '../../../common/answer-of.ts'
 
 export const leaderMove = defineAction({
   name: 'etcd.leader.move',
@@ -41,7 +41,7 @@ export const leaderMove = defineAction({
       ...ofTheMembership,
       check: async ({ cluster, from }, context) => {
         const seen = await look(cluster, context)
-        return seen.leader === from ? answerOf(async () => successor(cluster, seen)) : yes
+        return seen.leader === from ? checkAsPrecondition(async () => successor(cluster, seen)) : yes
       },
     },
   ],
@@ -71,7 +71,7 @@ function successor(cluster: string, { members, leader, problems }: Inspection): 
 async function handOver(cluster: string, seen: Inspection, context: ActionContext): Promise<void> {
   const to = successor(cluster, seen)
   const leading = context.cluster(cluster).endpoint(seen.byName[seen.leader]?.host ?? '')
-  const failure = await failureOf(leading.moveLeader(to.id, { signal: context.signal }))
+  const failure = await etcdErrorOf(leading.moveLeader(to.id, { signal: context.signal }))
   // The request may have succeeded anyway, or an election may have changed the leader. The caller checks.
   if (failure && !failure.ambiguous && failure.code !== 'notLeader') throw failure
 }

@@ -6,7 +6,7 @@ import type { Answer } from '../../../common/answer.ts'
 import { clusterNamed, hostOfMember } from '../../../common/look-up.ts'
 import { type DataDirectory, readDataDirectories } from '../../access/host/data-directories.ts'
 import { type ServiceFacts, readServiceFacts, whyNotStopped } from '../../access/managers/proof.ts'
-import { failureOf } from '../../access/client/errors.ts'
+import { etcdErrorOf } from '../../access/client/errors.ts'
 import { type Inspection, yesNoUnknown } from '../../quorum/status/inspection.ts'
 import { isRejection } from '../../quorum/status/serving.ts'
 import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
@@ -211,7 +211,7 @@ function startable({ dataDir }: ServiceFacts): string {
 async function answersItself(context: ActionContext, cluster: string, host: string): Promise<boolean> {
   const endpoint = context.cluster(cluster).endpoint(host)
   for (let tries = 0; tries < 3; tries++) {
-    const failure = await failureOf(endpoint.status({ signal: context.signal }))
+    const failure = await etcdErrorOf(endpoint.status({ signal: context.signal }))
     if (!failure || isRejection(failure)) return true
   }
   return false

@@ -6,7 +6,7 @@ import { defineAction, type ActionContext } from '../../../engine/action/action.
 import { ActionError, RefusedError } from '../../../common/failure.ts'
 import { until } from '../../../common/until.ts'
 import type { EtcdMember } from '../../access/client/answers.ts'
-import { ifAnswered, failureOf } from '../../access/client/errors.ts'
+import { ifAnswered, etcdErrorOf } from '../../access/client/errors.ts'
 import { hostOfPeer } from '../../access/client/membership.ts'
 import { nudgeMembers } from '../../access/client/nudge.ts'
 import { guardPromotion } from '../../quorum/guards/guard.ts'
@@ -103,7 +103,7 @@ async function promoteInSync(learner: Learner): Promise<number> {
   const watch = watchOf(learner)
   for (;;) {
     const { entry, lag } = await inSync(learner, watch)
-    const failure = await failureOf(promote(learner, entry))
+    const failure = await etcdErrorOf(promote(learner, entry))
     if (!failure) return lag
     if (failure.code !== 'learnerNotInSync') throw failure
     watch.note(`etcd reports that ${learner.name} is still catching up`)

@@ -6,8 +6,8 @@ import {
   countedMembers,
   type CountedMember,
   type Standing,
-  standingOf,
-  standingText,
+  countVoters,
+  votersText,
   whyNotAdd,
 } from '../../quorum/guards/projected-quorum.ts'
 import { serviceManager } from '../../access/managers/manager.ts'
@@ -163,11 +163,11 @@ function nextName(cluster: Cluster, seen: Inspection, host: string, at: number):
 
 function walk(seen: Inspection, change: MembershipRequest['change'], todo: readonly MemberChange[]) {
   let seats = countedMembers(seen.members)
-  let standing = standingOf(seats)
+  let standing = countVoters(seats)
   let lowest = standing.margin
   const to = (next: readonly CountedMember[]) => {
     seats = next
-    standing = standingOf(seats)
+    standing = countVoters(seats)
     lowest = Math.min(lowest, standing.margin)
   }
   const without = ({ id }: MemberView) => to(seats.filter((seat) => seat.id !== id))
@@ -184,7 +184,7 @@ function walk(seen: Inspection, change: MembershipRequest['change'], todo: reado
     // A moved member returns, so its step describes the cluster while it is down.
     const meanwhile =
       change === 'move' &&
-      standingOf(seats.map((seat) => (seat.id === view?.id ? { ...seat, alive: false } : seat)))
+      countVoters(seats.map((seat) => (seat.id === view?.id ? { ...seat, alive: false } : seat)))
     if (meanwhile) lowest = Math.min(lowest, meanwhile.margin)
     else {
       if (leaving && goesFirst) without(leaving)
@@ -223,8 +223,8 @@ function stateText({ healthy, reachable, serves, isLearner, isLeader }: MemberVi
 
 function left(standing: Standing): string {
   const { margin } = standing
-  if (margin < 0) return `${standingText(standing)}: quorum lost`
-  return `${standingText(standing)}, ${margin === 0 ? 'no failures' : margin === 1 ? 'one failure' : `${margin} failures`} tolerated`
+  if (margin < 0) return `${votersText(standing)}: quorum lost`
+  return `${votersText(standing)}, ${margin === 0 ? 'no failures' : margin === 1 ? 'one failure' : `${margin} failures`} tolerated`
 }
 
 interface Planning {

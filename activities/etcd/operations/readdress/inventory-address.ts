@@ -14,7 +14,7 @@ import {
   editPreconditions,
   type InventoryEdit,
 } from '../../../inventory/edit.ts'
-import { canChange, copyOf, shouldWriteFile } from '../../../inventory/writable.ts'
+import { canChange, savedCopyPath, shouldWriteFile } from '../../../inventory/writable.ts'
 import { onHostInput } from '../../access/host/etcd-host.ts'
 
 const input = onHostInput.extend({ address: z.string().describe('Its new address') })
@@ -54,7 +54,7 @@ export const inventoryAddress = defineAction({
   run: async (input, context) => {
     const learnt = await withLearntKeys(input, context)
     if (learnt && (await shouldWriteFile(learnt.file, context)))
-      await context.files.replace(learnt.file, learnt.text, await copyOf(learnt.file, context))
+      await context.files.replace(learnt.file, learnt.text, await savedCopyPath(learnt.file, context))
     return editInventory(newAddress, input, context)
   },
 })

@@ -9,7 +9,7 @@ export interface Redirected {
 }
 
 /** Returns the name of the nftables table, which is used in both the ip and ip6 families. */
-export const tableOf = (cluster: string): string =>
+export const nftablesTable = (cluster: string): string =>
   `quorate_readdress_${plainName(cluster).replace(/[.-]/g, '_')}`
 
 /**
@@ -23,7 +23,7 @@ export function redirectRules(cluster: string, redirected: readonly Redirected[]
 
 function familyRules(cluster: string, version: number, redirected: readonly Redirected[]): string {
   const family = version === 4 ? 'ip' : 'ip6'
-  const table = `${family} ${tableOf(cluster)}`
+  const table = `${family} ${nftablesTable(cluster)}`
   const rules = redirected
     .filter(({ former }) => isIP(former) === version)
     .map(

@@ -2,7 +2,7 @@ import {
   applyEdits,
   type Edited,
   quoted,
-  refused,
+  refusedEdit,
   rootOf,
   unsafeLayout,
 } from '../../../../dsl/inventory/inventory-edit.ts'
@@ -19,7 +19,7 @@ export function setAddress(text: string, { host, address }: AddressChange): Edit
   const root = rootOf(text)
   if ('ok' in root) return root
   const node = addressOf(root, host)
-  if (node === undefined) return refused(`the inventory has no host "${host}" with an address`)
+  if (node === undefined) return refusedEdit(`the inventory has no host "${host}" with an address`)
   if (wordOf(node) === address) return { ok: true, text }
   const edited = applyEdits(text, [{ range: node.range, text: quoted(address) }])
   const again = rootOf(edited)

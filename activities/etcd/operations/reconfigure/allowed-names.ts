@@ -9,7 +9,11 @@ export const allowingFlags = ['peer-cert-allowed-cn', 'peer-cert-allowed-hostnam
  * Explains why members with these settings would reject the peer certificate of a host.
  * Source: etcd 3.4 to 3.7, `verifyCertificate` in `TLSInfo.baseConfig`: a common name must match exactly.
  */
-export function whyNotAllowed(settings: Changes, host: string, leaf: X509Certificate): readonly string[] {
+export function whyPeerNameRejected(
+  settings: Changes,
+  host: string,
+  leaf: X509Certificate,
+): readonly string[] {
   const commonName = /^CN=(.*)$/m.exec(leaf.subject)?.[1] ?? ''
   return allowingFlags.flatMap((flag) => {
     const names = (settings[flag] ?? '').split(',').filter(Boolean)

@@ -4,7 +4,7 @@ import { readEtcdProgram } from '../../config/binaries/programs.ts'
 import { leaderLast, ordered } from '../upgrade/upgrade-check.ts'
 import { readSettings } from '../../config/files/settings-on-host.ts'
 import { writeObstacles } from '../../config/files/write-obstacles.ts'
-import { allowingFlags, whyNotAllowed } from './allowed-names.ts'
+import { allowingFlags, whyPeerNameRejected } from './allowed-names.ts'
 import { consequence, consequenceList } from '../../../common/consequence-schema.ts'
 import { consequencesOfSettings, quotaBelowSize } from './consequences.ts'
 import { readChanges } from './changes.ts'
@@ -14,7 +14,7 @@ import type { Changes } from '../../config/formats/changes.ts'
 import { type EtcdHost, memberHosts } from '../../access/host/etcd-host.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { serviceManager } from '../../access/managers/manager.ts'
-import { whyRefused } from './try.ts'
+import { findRejectedSettings } from './try.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
 
 export const reconfigureCheck = defineAction({
@@ -101,7 +101,7 @@ export const reconfigureCheck = defineAction({
 async function settingProblems(host: EtcdHost, settings: Changes): Promise<readonly string[]> {
   const program = await readEtcdProgram(host.remote, host.layout.binDir)
   const found = await Promise.all([
-    whyRefused(host, settings),
+    findRejectedSettings(host, settings),
     allowingFlags.some((flag) => settings[flag]) ? peerRejected(host, settings) : [],
     writeObstacles(host, settings, program?.version),
   ])
@@ -112,7 +112,7 @@ async function settingProblems(host: EtcdHost, settings: Changes): Promise<reado
 async function peerRejected({ remote: host, layout }: EtcdHost, settings: Changes) {
   const present = (await readSettings(host, layout)) ?? new Map<string, string>()
   const [leaf] = readTls(await readPresentTls(host, present)).peer.chain ?? []
-  if (leaf) return whyNotAllowed(settings, host.name, leaf)
+  if (leaf) return whyPeerNameRejected(settings, host.name, leaf)
   const path = present.get('peer-cert-file')
   if (!path) return []
   return [

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { createAuthority } from '../../../../lab/hosts/pki.ts'
-import { whyNotAllowed } from './allowed-names.ts'
+import { whyPeerNameRejected } from './allowed-names.ts'
 import { type CertificateFacts, type HostTls, judgeCertificates, trusts } from './judge-certificates.ts'
 import type { HeldTls } from './new-files.ts'
 
@@ -198,6 +198,6 @@ test.each([
   ['peer-cert-allowed-hostname', '10.0.0.1', 0],
   ['peer-cert-allowed-hostname', 'etcd.local', 1],
 ])('%s=%s gives %i problems', (flag, value, count) => {
-  const problems = pair('old a').chain.flatMap((leaf) => whyNotAllowed({ [flag]: value }, 'a', leaf))
+  const problems = pair('old a').chain.flatMap((leaf) => whyPeerNameRejected({ [flag]: value }, 'a', leaf))
   expect(problems).toHaveLength(count)
 })

@@ -5,7 +5,7 @@ import { readTextOnHost } from '../../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { tlsUses } from './certificate-settings.ts'
 import { judgeCertificates } from './judge-certificates.ts'
-import { certificatesIn, type HeldTls, readNewFiles, readTls, readTlsPaths } from './new-files.ts'
+import { parseCertificates, type HeldTls, readNewFiles, readTls, readTlsPaths } from './new-files.ts'
 import { messageOf } from '../../../../dsl/util/text.ts'
 import type { Changes } from '../../config/formats/changes.ts'
 import type { EtcdHost, MemberHost } from '../../access/host/etcd-host.ts'
@@ -62,6 +62,6 @@ export async function readPresentTls(
 
 async function readClientTls(tls: Cluster['tls']): Promise<HeldTls | undefined> {
   if (!tls) return undefined
-  const chain = tls.cert === undefined ? undefined : certificatesIn(await readFile(tls.cert), 'tls.cert')
-  return { authorities: certificatesIn(await readFile(tls.ca), 'tls.ca'), ...(chain && { chain }) }
+  const chain = tls.cert === undefined ? undefined : parseCertificates(await readFile(tls.cert), 'tls.cert')
+  return { authorities: parseCertificates(await readFile(tls.ca), 'tls.ca'), ...(chain && { chain }) }
 }

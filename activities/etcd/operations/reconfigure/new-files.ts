@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { listLocalPrograms, unreadable } from '../../config/binaries/programs.ts'
+import { listLocalPrograms, throwUnreadable } from '../../config/binaries/programs.ts'
 import { tlsFlags, type TlsUse, tlsUses, withChanges } from './certificate-settings.ts'
 import { secrets } from '../../../common/redact/secrets.ts'
 import { certificateBlocks } from '../../../common/pem.ts'
@@ -62,7 +62,7 @@ export async function readNewFiles(
         `${from} could replace ${paths.join(' or ')}. Name the files after their settings, such as ${alike[0]?.flag}.`,
       )
     else {
-      const bytes = await readFile(from).catch((error: unknown) => unreadable(from, error))
+      const bytes = await readFile(from).catch((error: unknown) => throwUnreadable(from, error))
       files.push({ from, to, flags: alike.map(({ flag }) => flag), bytes })
     }
   }
@@ -84,8 +84,8 @@ export function readTls(
   const [server, peer] = tlsUses.map(({ cert, key, ca }) => {
     const [chain, own, authorities] = [cert, key, ca].map((flag) => texts.get(flag))
     return {
-      ...(chain !== undefined && { chain: certificatesIn(chain, cert) }),
-      ...(authorities !== undefined && { authorities: certificatesIn(authorities, ca) }),
+      ...(chain !== undefined && { chain: parseCertificates(chain, cert) }),
+      ...(authorities !== undefined && { authorities: parseCertificates(authorities, ca) }),
       ...(own !== undefined && { key: keyIn(own, key) }),
     }
   })
@@ -93,7 +93,7 @@ export function readTls(
 }
 
 /** Parses the certificates in a PEM string. `setting` is used in error messages. */
-export function certificatesIn(pem: Buffer | string, setting: string): readonly X509Certificate[] {
+export function parseCertificates(pem: Buffer | string, setting: string): readonly X509Certificate[] {
   const found = certificateBlocks(pem.toString('latin1'))
   if (found.length === 0) throw new Error(`the file for ${setting} contains no PEM certificate`)
   try {

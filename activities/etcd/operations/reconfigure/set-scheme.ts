@@ -5,7 +5,7 @@ import {
   insertBefore,
   nodeIn,
   type OtherTexts,
-  refused,
+  refusedEdit,
   type Refused,
   rootOf,
   type TextEdit,
@@ -44,7 +44,7 @@ function editsFor(text: string, name: string, scheme: string, others: OtherTexts
   if ('ok' in root) return root
   const here = childOf(childOf(root, 'clusters'), name)
   const cluster = nodeIn(root, others, ['clusters', name])
-  if (cluster?.kind !== 'map') return refused(`the inventory has no cluster "${name}"`)
+  if (cluster?.kind !== 'map') return refusedEdit(`the inventory has no cluster "${name}"`)
   const members = entriesOf(childOf(cluster, 'members')).map(({ value }) => wordOf(value))
   const hosts = [...members, ...wordsOf(entryOf(cluster, 'spares'))]
   const own = schemeOf(here)

@@ -79,11 +79,11 @@ async function takesSettings(host: EtcdHost, settings: Changes): Promise<Answer>
       `${host.name} has no working etcd binary in ${binDir}${program?.whyNot ? ` (${program.whyNot})` : ''}, so its settings cannot be tested. Fix binDir in the inventory.`,
     )
   // A value in etcd's YAML configuration is not necessarily valid as a flag.
-  return config.format === 'yaml' ? yes : unlessProblems(await whyRefused(host, settings))
+  return config.format === 'yaml' ? yes : unlessProblems(await findRejectedSettings(host, settings))
 }
 
 /** Returns one sentence for each new setting that the etcd in binDir does not accept as a flag. */
-export async function whyRefused(
+export async function findRejectedSettings(
   { name, remote, layout }: EtcdHost,
   settings: Changes,
 ): Promise<readonly string[]> {

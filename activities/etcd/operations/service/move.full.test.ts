@@ -23,7 +23,7 @@ import { settingsIn } from '../../config/files/config-file.ts'
 import { type Inspection, inspection } from '../../quorum/status/inspection.ts'
 import { writeKey } from '../../../../test/support/etcd3-requests.ts'
 import { executeAction } from '../../../engine/execute/execute.ts'
-import { checkInventory } from '../../diagnosis/report/check-inventory.ts'
+import { compareWithInventory } from '../../diagnosis/report/check-inventory.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { exitCauses } from '../../access/managers/known-exits.ts'
@@ -121,13 +121,13 @@ const refusal = (code: string) => ({ nonRetryable: true, details: [{ kind: 'refu
 
 describe('looking', () => {
   test('an inventory that is right has no differences', async () => {
-    expect((await checkInventory(environment, cluster)).differences).toEqual([])
+    expect((await compareWithInventory(environment, cluster)).differences).toEqual([])
   })
 
   test('an inventory that is wrong is told so, side by side', async () => {
     const right = inventory(lab.inventory)
     const wrong = { ...demo(), members: { 'etcd-1': 'h2', 'etcd-2': 'h1', 'etcd-3': 'h4' }, spares: ['h3'] }
-    const { differences } = await checkInventory(
+    const { differences } = await compareWithInventory(
       { ...environment, inventory: async () => ({ ...right, clusters: { [cluster]: wrong } }) },
       cluster,
     )

@@ -1,6 +1,6 @@
 import type { ActionContext, Precondition } from '../../../engine/action/action.ts'
 import { allOf, type Answer, yes } from '../../../common/answer.ts'
-import { answerOf } from '../../../common/answer-of.ts'
+import { checkAsPrecondition } from '../../../common/answer-of.ts'
 import { attempt } from '../../../common/failure.ts'
 import { memberOn } from '../../../common/look-up.ts'
 import { waitForAll } from '../../../common/on-every-host.ts'
@@ -24,7 +24,7 @@ export const serviceManagerRight: Precondition<OnHost> = {
   inputs: ['cluster', 'host'],
   check: async (where, context) => {
     const { remote: host, layout } = etcdHost(where, context)
-    return answerOf(() => refuseStaticPod(host, layout))
+    return checkAsPrecondition(() => refuseStaticPod(host, layout))
   },
 }
 

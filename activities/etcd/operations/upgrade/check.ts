@@ -3,7 +3,7 @@ import { type ActionContext, defineAction } from '../../../engine/action/action.
 import { findLogsElsewhere } from '../../config/files/logs-elsewhere.ts'
 import { readMember } from '../../config/files/settings-on-host.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
-import { replacements } from '../../config/binaries/known-flags.ts'
+import { successorSettings } from '../../config/binaries/known-flags.ts'
 import { readEtcdProgram } from '../../config/binaries/programs.ts'
 import { type RefusedSetting, findRefusedSettings } from '../../config/files/refused-settings.ts'
 import { versionDirectory } from '../../config/binaries/can-stage.ts'
@@ -89,7 +89,7 @@ async function insteadOf(
   refused: readonly RefusedSetting[],
 ): Promise<ReadonlyMap<string, string>> {
   const options = refused.flatMap(({ flag, value }) => {
-    const other = replacements(flag, value)
+    const other = successorSettings(flag, value)
     return other ? [{ for: flag, ...other }] : []
   })
   if (options.length === 0) return new Map()

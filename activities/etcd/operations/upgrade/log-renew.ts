@@ -3,7 +3,7 @@ import { timeoutsOf } from '../../../../dsl/inventory/timeouts.ts'
 import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
 import type { EtcdEndpoint } from '../../access/client/cluster.ts'
 import { readSettings } from '../../config/files/settings-on-host.ts'
-import { type EtcdError, failureOf } from '../../access/client/errors.ts'
+import { type EtcdError, etcdErrorOf } from '../../access/client/errors.ts'
 import { ActionError, RefusedError } from '../../../common/failure.ts'
 import { until } from '../../../common/until.ts'
 import { minorOf } from '../../access/client/versions.ts'
@@ -143,7 +143,7 @@ export async function addEntries(
     while (left > 0) {
       signal.throwIfAborted()
       left--
-      const failure = await failureOf(endpoint.lengthenLog({ signal }))
+      const failure = await etcdErrorOf(endpoint.lengthenLog({ signal }))
       if (failure) failures.push(failure)
     }
   }

@@ -3,7 +3,7 @@ import type { ActionContext } from '../../../engine/action/action.ts'
 import type { Inspection } from '../../quorum/status/inspection.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { inspectCluster } from '../../quorum/status/inspect.ts'
-import { findServingEndpoint } from '../../access/client/membership.ts'
+import { firstServingEndpoint } from '../../access/client/membership.ts'
 
 /** Queries the state of a cluster's members without comparing their keys. */
 export function inspectMembers(context: ActionContext, name: string, tolerate: readonly AlarmKind[] = []) {
@@ -20,5 +20,5 @@ export function leaderEndpoint(context: ActionContext, name: string, { byName, l
 /** Returns the endpoint of any member that serves requests. */
 export function findAnyServing(context: ActionContext, name: string) {
   const hosts = Object.values(clusterNamed(context.inventory, name).members)
-  return findServingEndpoint(context.cluster(name), hosts, { signal: context.signal })
+  return firstServingEndpoint(context.cluster(name), hosts, { signal: context.signal })
 }

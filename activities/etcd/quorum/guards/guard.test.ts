@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { quorumOf, summaryOf } from '../status/assess.ts'
+import { quorumOf, summarizeMembers } from '../status/assess.ts'
 import { refusalsOfPause, refusalsOfRemoval, refusalsOfStop } from './guard.ts'
 import { countedMembers, whyNotAdd, whyNotPromote } from './projected-quorum.ts'
 import type { Inspection, MemberView } from '../status/inspection.ts'
@@ -23,7 +23,7 @@ function cluster(...kinds: readonly Kind[]): Inspection {
   const voters = members.filter(({ id, isLearner }) => id !== '' && !isLearner).length
   const quorum = quorumOf(voters)
   return {
-    ...summaryOf(members, voters),
+    ...summarizeMembers(members, voters),
     clusterId: 'c',
     voters,
     quorum,

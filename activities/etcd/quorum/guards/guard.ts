@@ -17,7 +17,7 @@ import {
   formerIdsOn,
   isLeftOut,
   isOwnStray,
-  memberOn,
+  occupantName,
   findOccupant,
   whyForeign,
   whyShared,
@@ -58,7 +58,7 @@ async function guardStop(context: ActionContext, stop: Disruption): Promise<read
     const looked = await inspectWithData(context, name)
     const { seen } = looked
     const former = isLeftOut(cluster, seen, host)
-    const member = former ? undefined : memberOn(seen, host, occupant)
+    const member = former ? undefined : occupantName(seen, host, occupant)
     const what = `${member ?? 'etcd'} on ${host} was not taken out of service`
     const foreign = isOwnStray(cluster, seen, host, occupant)
       ? undefined

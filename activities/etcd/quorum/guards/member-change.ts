@@ -8,7 +8,7 @@ import { until } from '../../../common/until.ts'
 import type { EtcdMember, Membership } from '../../access/client/answers.ts'
 import type { CallOptions } from '../../access/client/channel.ts'
 import type { EtcdEndpoint } from '../../access/client/cluster.ts'
-import { EtcdError, ifAnswered, failureOf } from '../../access/client/errors.ts'
+import { EtcdError, ifAnswered, etcdErrorOf } from '../../access/client/errors.ts'
 import {
   type HostMembership,
   ofMainCluster,
@@ -121,7 +121,7 @@ export async function changeMembership<Done>(change: MembershipChange<Done>): Pr
   const { signal, progress } = change.voices.context
   const endMs = Date.now() + waitOutMs
   for (;;) {
-    const outcome = await failureOf(change.send({ signal }))
+    const outcome = await etcdErrorOf(change.send({ signal }))
     if (outcome === undefined) {
       const text = `etcd confirmed ${change.what}, but the member list does not reflect it. Check the members, then retry.`
       return seen(change, () => new UnknownOutcomeError(text))

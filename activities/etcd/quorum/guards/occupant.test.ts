@@ -5,7 +5,7 @@ import {
   formerIdsOn,
   isLeftOut,
   isOwnStray,
-  memberOn,
+  occupantName,
   type Occupant,
   whyForeign,
   whyShared,
@@ -66,8 +66,8 @@ test.each<[string, string, Omit<Occupant, 'stopped'>, string | undefined]>([
   ['a host of nobody', 'h4', {}, undefined],
 ])('the member on a host is found %s', (_what, host, occupant, expected) => {
   // Contains only the fields that are used.
-  const seen = { members } as unknown as Parameters<typeof memberOn>[0]
-  expect(memberOn(seen, host, { stopped: false, ...occupant })).toBe(expected)
+  const seen = { members } as unknown as Parameters<typeof occupantName>[0]
+  expect(occupantName(seen, host, { stopped: false, ...occupant })).toBe(expected)
 })
 
 const host = (name: string, address: string) => ({
@@ -160,5 +160,5 @@ test.each([
 ] as const)('a copy of the data of a healthy member with %j makes its host that of %s', (state, expected) => {
   const seen = { members: members.map((one) => ({ ...one, healthy: one.id !== '1' })) }
   const occupant = { stopped: false, data: { ...ours, memberId: '2' }, ...state }
-  expect(memberOn(seen as unknown as Parameters<typeof memberOn>[0], 'h1', occupant)).toBe(expected)
+  expect(occupantName(seen as unknown as Parameters<typeof occupantName>[0], 'h1', occupant)).toBe(expected)
 })

@@ -108,7 +108,7 @@ export const formerIdsOn = ({ leftOut = [], formerIds = [] }: Cluster, host: str
  * Returns the name of the member on a host: the one that responds, the one that owns the data, or the one that the
  * inspection expects there, in that order. Idle data of a member that is healthy elsewhere is only a copy.
  */
-export function memberOn(
+export function occupantName(
   { members }: Pick<Inspection, 'members'>,
   host: string,
   { answers, data, isIdle }: Occupant,

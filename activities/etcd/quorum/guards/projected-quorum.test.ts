@@ -1,7 +1,13 @@
 import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../../../test/support/properties.ts'
 import { quorumOf } from '../status/assess.ts'
-import { type CountedMember, standingOf, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
+import {
+  type CountedMember,
+  countVoters,
+  whyNotAdd,
+  whyNotPromote,
+  whyNotRemove,
+} from './projected-quorum.ts'
 
 /**
  * Builds one member per letter: `v` is a healthy voting member, `d` one that is down or never started, `l` a learner,
@@ -141,7 +147,7 @@ test('an allowed change keeps a quorum at the worst moment; from one voter to tw
     fc.property(anyCluster, fc.boolean(), (all, learner) => {
       fc.pre(whyNotAdd(all, learner) === undefined)
       const grown = [...all, { id: 'new', votes: !learner, alive: false }]
-      expect(standingOf(grown).margin).toBeGreaterThanOrEqual(0)
+      expect(countVoters(grown).margin).toBeGreaterThanOrEqual(0)
     }),
   )
   fc.assert(
@@ -149,8 +155,8 @@ test('an allowed change keeps a quorum at the worst moment; from one voter to tw
       fc.pre(!votes && whyNotPromote(all, id) === undefined)
       const promoted = all.map((seat) => (seat.id === id ? { ...seat, votes: true } : seat))
       const worst = promoted.map((seat) => (seat.id === id ? { ...seat, alive: false } : seat))
-      expect(standingOf(promoted).margin).toBeGreaterThanOrEqual(0)
-      if (standingOf(all).voters > 1) expect(standingOf(worst).margin).toBeGreaterThanOrEqual(0)
+      expect(countVoters(promoted).margin).toBeGreaterThanOrEqual(0)
+      if (countVoters(all).voters > 1) expect(countVoters(worst).margin).toBeGreaterThanOrEqual(0)
     }),
   )
 })
@@ -159,7 +165,7 @@ test('a learner never changes the quorum', () => {
   fc.assert(
     fc.property(anyCluster, (all) => {
       const learner = { id: 'new', votes: false, alive: true }
-      expect(standingOf([...all, learner])).toEqual(standingOf(all))
+      expect(countVoters([...all, learner])).toEqual(countVoters(all))
     }),
   )
 })

@@ -29,13 +29,13 @@ export function countedMembers(members: readonly MemberView[]): readonly Counted
  * A cluster's quorum status. `margin` is the failure tolerance: how many more voting members can fail. It is negative
  * if quorum is lost.
  */
-export type Standing = Readonly<ReturnType<typeof standingOf>>
+export type Standing = Readonly<ReturnType<typeof countVoters>>
 
 /**
  * Counts the voting members. A membership change is safe if the other live voting members form a quorum of the new
  * membership even if the changed member is dead. Kubernetes' Cluster API applies the same rule to control planes.
  */
-export function standingOf(seats: readonly CountedMember[]) {
+export function countVoters(seats: readonly CountedMember[]) {
   const voting = seats.filter(({ votes }) => votes)
   const alive = voting.filter((seat) => seat.alive).length
   const quorum = quorumOf(voting.length)
@@ -53,22 +53,22 @@ export function whyNotRemove(
 ): string | undefined {
   const seat = seats.find((candidate) => candidate.id === id)
   if (!seat) return undefined
-  const before = standingOf(seats)
+  const before = countVoters(seats)
   if (before.margin < 0) return whyNoQuorum(seats)
   if (!seat.votes) return undefined
-  const left = standingOf(seats.filter((other) => other !== seat))
+  const left = countVoters(seats.filter((other) => other !== seat))
   if (left.voters === 0) return 'it is the only voting member, so no members would remain.'
-  if (left.margin < 0) return `the remaining members would not have quorum: ${standingText(left)}.`
+  if (left.margin < 0) return `the remaining members would not have quorum: ${votersText(left)}.`
   if (!(seat.alive || seat.mayServe) || left.margin >= margin) return undefined
-  return `the remaining cluster (${standingText(left)}) ${tolerance(left)}. Add a member first, or accept a failure tolerance (margin) of ${left.margin}.`
+  return `the remaining cluster (${votersText(left)}) ${tolerance(left)}. Add a member first, or accept a failure tolerance (margin) of ${left.margin}.`
 }
 
 function whyNoQuorum(seats: readonly CountedMember[]): string {
-  const standing = standingOf(seats)
+  const standing = countVoters(seats)
   const doubtful = seats.filter(({ votes, mayServe }) => votes && mayServe).length
   return standing.margin + doubtful < 0
-    ? `the cluster has lost quorum (${standingText(standing)}), so etcd cannot change its membership.`
-    : `too few voting members are known to be healthy (${standingText(standing)}).`
+    ? `the cluster has lost quorum (${votersText(standing)}), so etcd cannot change its membership.`
+    : `too few voting members are known to be healthy (${votersText(standing)}).`
 }
 
 /**
@@ -86,15 +86,15 @@ export function whyNotAdd(
   learner: boolean,
   version = '',
 ): string | undefined {
-  const before = standingOf(seats)
+  const before = countVoters(seats)
   if (before.margin < 0) return whyNoQuorum(seats)
   const down = whyNotBesideDown(before, version)
   if (down !== undefined) return down
   if (learner && seats.some(({ votes }) => !votes))
     return 'the cluster already has a learner. With a second one, any member whose max-learners is too low would end up with a different member list. Promote or remove the learner first (etcd-finish-join).'
-  const grown = standingOf([...seats, { id: '', votes: !learner, alive: false }])
+  const grown = countVoters([...seats, { id: '', votes: !learner, alive: false }])
   if (grown.margin >= 0) return undefined
-  return `the cluster would be down until the new voting member starts: ${standingText(grown)}. Add it as a learner.`
+  return `the cluster would be down until the new voting member starts: ${votersText(grown)}. Add it as a learner.`
 }
 
 function whyNotBesideDown({ alive, voters }: Standing, version: string): string | undefined {
@@ -116,19 +116,19 @@ const firstBesideDown = ['3.5.30', '3.6.11']
 export function whyNotPromote(seats: readonly CountedMember[], id: string): string | undefined {
   const seat = seats.find((candidate) => candidate.id === id)
   if (!seat || seat.votes) return undefined
-  const before = standingOf(seats)
+  const before = countVoters(seats)
   if (before.margin < 0) return whyNoQuorum(seats)
   if (!seat.alive) return 'it is down, and as a voting member it would count against quorum.'
   const dead = { ...seat, votes: true, alive: false }
-  const without = standingOf(seats.map((other) => (other === seat ? dead : other)))
+  const without = countVoters(seats.map((other) => (other === seat ? dead : other)))
   // To grow from one voting member to three, a cluster must pass through two, even though two cannot tolerate a
   // failure.
   if (without.margin >= 0 || before.voters === 1) return undefined
-  return `if it failed after promotion, the cluster would lose quorum: ${standingText(without)}. Bring the other members back online first.`
+  return `if it failed after promotion, the cluster would lose quorum: ${votersText(without)}. Bring the other members back online first.`
 }
 
 /** Formats a quorum status, such as `2 of 3 voting members alive, quorum 2`. */
-export function standingText({ alive, voters, quorum }: Standing): string {
+export function votersText({ alive, voters, quorum }: Standing): string {
   return `${alive} of ${countOf(voters, 'voting member')} alive, quorum ${quorum}`
 }
 

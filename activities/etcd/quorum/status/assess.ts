@@ -5,7 +5,7 @@ import type { HashVerdict } from '../../access/client/compare-hashes.ts'
 import { hostOfPeer, nameOrId } from '../../access/client/membership.ts'
 import { seatsOf, type MemberResponses, type Seating } from '../../access/client/sweep.ts'
 import { minorSkew, newest, oldest } from '../../access/client/versions.ts'
-import { explain, type RuleFinding, messageOf, found } from '../../findings/explain.ts'
+import { explain, type RuleFinding, findingMessage, found } from '../../findings/explain.ts'
 import { run } from '../../findings/remedies.ts'
 import { clusterFindings, dataFindings, type Judged, memberFinding, urlFindings } from './answer-rules.ts'
 import { commonView } from './common-view.ts'
@@ -66,8 +66,9 @@ export function assess(seen: MemberAnswers): Inspection {
     explain({ ...one, remedies: [run('etcd-inspect')] }, { cluster: cluster.name, timeOf: () => observedAt }),
   )
   return {
-    ...summaryOf(members, voters),
-    ...(split && quorumFields(unknown([...common.disagreements.map(messageOf), whichIsRight].join(' ')))),
+    ...summarizeMembers(members, voters),
+    ...(split &&
+      quorumFields(unknown([...common.disagreements.map(findingMessage), whichIsRight].join(' ')))),
     split,
     clusterId: common.clusterId,
     healthy: members.every((member) => member.healthy) && common.disagreements.length === 0,
@@ -100,7 +101,7 @@ export function listedMembers(members: readonly MemberView[]): readonly MemberVi
 }
 
 /** Computes the cluster fields that can be derived from the members alone. */
-export function summaryOf(members: readonly MemberView[], voters: number) {
+export function summarizeMembers(members: readonly MemberView[], voters: number) {
   const reachable = members.filter((member) => member.reachable && !member.stray)
   const versions = reachable.map((member) => member.version)
   const quorum = quorumOf(voters)
@@ -147,7 +148,7 @@ function viewOf(cluster: Cluster, judged: Judged, fault: RuleFinding | undefined
     stray,
     healthy: fault === undefined,
     // Messages insert `why` into lists and sentences, so it must not end with a period.
-    why: fault ? messageOf(fault).replace(/\.$/, '') : '',
+    why: fault ? findingMessage(fault).replace(/\.$/, '') : '',
     reason: fault?.code ?? '',
     started: entry?.name !== '',
     isLeader: entry !== undefined && entry.id === common.leaderId,

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineAction } from '../../../engine/action/action.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
-import { findServingEndpoint } from '../../access/client/membership.ts'
+import { firstServingEndpoint } from '../../access/client/membership.ts'
 
 export const keysCount = defineAction({
   name: 'etcd.keys.count',
@@ -27,7 +27,11 @@ export const keysCount = defineAction({
   run: async ({ cluster: name, prefix, revision }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const options = { signal: context.signal }
-    const endpoint = await findServingEndpoint(context.cluster(name), Object.values(cluster.members), options)
+    const endpoint = await firstServingEndpoint(
+      context.cluster(name),
+      Object.values(cluster.members),
+      options,
+    )
     const counted = await endpoint.count(Buffer.from(prefix), revision, options)
     return { keys: counted.keys, revision: revision || counted.revision }
   },

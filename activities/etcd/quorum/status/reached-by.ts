@@ -6,7 +6,7 @@ import { ActionError, InputError, UnknownOutcomeError } from '../../../common/fa
 import { layoutOn } from '../../access/client/look-up.ts'
 import { withinTime } from '../../../common/within-time.ts'
 import { isLoopback } from '../../../../dsl/util/address.ts'
-import { probePorts } from '../../../host/inspect/port-reply.ts'
+import { queryPorts } from '../../../host/inspect/port-reply.ts'
 import { etcdPorts } from '../../access/host/etcd-host.ts'
 
 /**
@@ -27,7 +27,7 @@ export async function findHostsThatReach(
   const seen = await Promise.all(
     others.map((other) =>
       queryIfReachable(context, other, async () => {
-        const { replies } = await probePorts(context.host(other), ports)
+        const { replies } = await queryPorts(context.host(other), ports)
         return replies.includes('answers') || replies.includes('accepts')
       }),
     ),

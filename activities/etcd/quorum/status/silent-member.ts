@@ -3,7 +3,7 @@ import { bracketed, normalAddress } from '../../../../dsl/util/address.ts'
 import type { Answer } from '../../../common/answer.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { readDataDirectories } from '../../access/host/data-directories.ts'
-import { type Listener, type Probed, probePorts } from '../../../host/inspect/port-reply.ts'
+import { type Listener, type Probed, queryPorts } from '../../../host/inspect/port-reply.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import type { EtcdError } from '../../access/client/errors.ts'
 import { type ProcessFault, findProcessFault } from './process-state.ts'
@@ -72,7 +72,7 @@ async function lookFromOwnHost(host: RemoteHost, layout: EtcdLayout): Promise<Ow
   const { address, peerPort } = layout
   const ports = etcdPorts(layout)
   const [probed, { inPlace }] = await Promise.all([
-    probePorts(host, ports),
+    queryPorts(host, ports),
     readDataDirectories(host, layout),
   ])
   const runs = inPlace?.open ?? 'no'
@@ -82,7 +82,7 @@ async function lookFromOwnHost(host: RemoteHost, layout: EtcdLayout): Promise<Ow
   const covers = (listener: Listener) => ['0.0.0.0', '::', normalAddress(address)].includes(listener.address)
   const closed = probed.replies.every((reply) => reply === 'closed')
   if (runs === 'no' || !closed || peers.length === 0 || peers.some(covers)) return { ...probed, runs }
-  const { replies } = await probePorts(host, peers)
+  const { replies } = await queryPorts(host, peers)
   const answers = replies.some((reply) => reply !== 'closed')
   return { ...probed, runs, elsewhere: { addresses: peers.map((peer) => peer.address), answers } }
 }

@@ -1,5 +1,5 @@
 import type { Json } from '../../../../dsl/program/program.ts'
-import { summaryOf } from './assess.ts'
+import { summarizeMembers } from './assess.ts'
 import { wrongMembers } from './judge-data.ts'
 import { type Inspection, inspection, type MemberView, memberView } from './inspection.ts'
 import { manualRemedy } from '../../../engine/action/finding.ts'
@@ -101,7 +101,7 @@ function faultOf(name: string, { reachable = true, isLearner = false }: MemberPa
 
 function supposedSummary(members: readonly MemberView[]): Omit<Inspection, 'members' | 'byName'> {
   const voters = members.filter((member) => !member.isLearner)
-  const summary = summaryOf(members, voters.length)
+  const summary = summarizeMembers(members, voters.length)
   const byMember = Object.fromEntries(
     voters.filter(({ reachable, stray }) => reachable && !stray).map(({ name, hash }) => [name, hash]),
   )

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { jsonIn } from '../../../common/as-json.ts'
+import { tryParseJson } from '../../../common/as-json.ts'
 import { RefusedError } from '../../../common/failure.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import { plainName } from '../../../host/files/shell-functions.ts'
@@ -47,7 +47,7 @@ export async function readStaged(
   { cluster, host, path }: Readonly<Record<'cluster' | 'host' | 'path', string>>,
 ): Promise<StagedKeys> {
   const text = await readWhole(hostFiles(context.host(host), context.signal), path, 2 * maxKeyBytes)
-  const { data } = staged.safeParse(jsonIn(text.toString()))
+  const { data } = staged.safeParse(tryParseJson(text.toString()))
   if (data?.cluster === cluster) return data
   throw notStaged(`${path} on ${host} does not contain staged keys for ${cluster}.`)
 }

@@ -9,7 +9,7 @@ import { checkPodDataDir } from '../../config/files/pod-data.ts'
 import { findStartObstacles } from '../../diagnosis/start/start-obstacles.ts'
 import { hasRoom, type Need } from '../../../host/inspect/room.ts'
 import { findSnapshot, type NamedSnapshot } from './named-snapshot.ts'
-import { hasBegun, restoreNeeds, snapshotNeed } from './preconditions.ts'
+import { hasBegunRestore, restoreNeeds, snapshotNeed } from './preconditions.ts'
 import { whyTooOld } from './snapshot-verify.ts'
 import { measureSurvivor } from './survivor-preconditions.ts'
 import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
@@ -106,7 +106,7 @@ async function sourceOf(
 
 /** Checks free space. A survivor's temporary copy is removed before the restore, so the two are checked separately. */
 async function roomOn(host: RemoteHost, source: Source | undefined, seat?: EtcdHost): Promise<Answer> {
-  if (seat && (await hasBegun(seat))) return yes
+  if (seat && (await hasBegunRestore(seat))) return yes
   const bytes = source?.bytes ?? 0
   const own = source?.host === host.name ? source.needs : []
   const restoring = [

@@ -20,7 +20,7 @@ import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
 import { programsInstalled, roomForScratch } from './preconditions.ts'
 import { replay, type Replayed } from './replay.ts'
 import { scratchLimitMs, withScratchEtcd } from '../../access/temporary/scratch.ts'
-import { answerOf } from '../../../common/answer-of.ts'
+import { checkAsPrecondition } from '../../../common/answer-of.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { receivedDirectory } from '../../access/host/places.ts'
 
@@ -56,7 +56,7 @@ export const changesDecryptable: Precondition<Pick<Applying, 'cluster' | 'point'
   check: async ({ cluster: name, point }, { inventory }) => {
     const cluster = clusterNamed(inventory, name)
     if (point.changesPath === '' || cluster.backup?.recipients.length === 0) return yes
-    return answerOf(() => decryption(cluster, point.changesPath))
+    return checkAsPrecondition(() => decryption(cluster, point.changesPath))
   },
 }
 

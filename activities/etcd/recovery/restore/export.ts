@@ -16,7 +16,7 @@ import { openToken, tokenFits, tokenDecryptable } from '../../backup/snapshots/s
 import { tagOf } from '../../backup/snapshots/snapshot.ts'
 import { whyWorkHostUnfit } from '../../backup/snapshots/work-host.ts'
 import { noPoint, restorePoint } from '../../backup/continuous/point.ts'
-import { failureOf } from '../../access/client/errors.ts'
+import { etcdErrorOf } from '../../access/client/errors.ts'
 import { type EtcdHost, etcdHost, memberHosts } from '../../access/host/etcd-host.ts'
 import type { KnownServers } from '../../applications/patroni/hold.ts'
 import { programsInstalled, roomForScratch } from './preconditions.ts'
@@ -212,7 +212,7 @@ function verify(
     if (counted.keys !== keys)
       throw new ActionError(`The export has ${counted.keys} keys instead of ${keys}.`)
     if (
-      (await failureOf(endpoint.key(exportKey, revision - revisionMargin / 2, { signal })))?.code !==
+      (await etcdErrorOf(endpoint.key(exportKey, revision - revisionMargin / 2, { signal })))?.code !==
       'compacted'
     )
       throw new ActionError('The export still serves old revisions, so watchers would miss the restore.')

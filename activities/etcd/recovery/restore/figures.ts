@@ -38,7 +38,7 @@ export const recoveryQuestion = z.strictObject({
 })
 
 export type RecoveryQuestion = z.output<typeof recoveryQuestion>
-export type RecoveryFigures = ReturnType<typeof figuresOf>
+export type RecoveryFigures = ReturnType<typeof recoveryFigures>
 
 /** The plan has the manifest of the first choice, which may have turned out to be damaged. */
 export const chosenBackup = ({ survey, host, path }: RecoveryChoice, plan: RecoveryQuestion['plan']) =>
@@ -53,7 +53,7 @@ export const isCutShort = ({ point, survey, way, named, planned }: RecoveryChoic
 export const isBehind = ({ path, revision, survey }: RecoveryChoice) =>
   path !== '' && survey.conflicts.length === 0 && revision < survey.knownRevision
 
-export function figuresOf({
+export function recoveryFigures({
   choice,
   plan,
   sent,

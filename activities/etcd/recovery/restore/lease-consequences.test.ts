@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { withBlanks } from '../../../common/blank.ts'
-import { figuresOf, recoveryQuestion } from './figures.ts'
+import { recoveryFigures, recoveryQuestion } from './figures.ts'
 import { consequencesForLeases } from './lease-consequences.ts'
 
 const census = { keys: 3, prefixes: [], patroni: ['/service/shop'] }
@@ -38,5 +38,5 @@ test.each([
     ...given,
   })
   const asked = recoveryQuestion.parse(filled)
-  expect(consequencesForLeases(asked, figuresOf(asked)).map(({ code }) => code)).toEqual(codes)
+  expect(consequencesForLeases(asked, recoveryFigures(asked)).map(({ code }) => code)).toEqual(codes)
 })

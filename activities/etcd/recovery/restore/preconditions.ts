@@ -53,7 +53,7 @@ export const programsInstalled: Precondition<OnHost> = {
 export const programsUnlessStaged: Precondition<OnHost> = {
   ...programsInstalled,
   check: async (asked, context) =>
-    (await hasBegun(etcdHost(asked, context))) ? yes : programsInstalled.check(asked, context),
+    (await hasBegunRestore(etcdHost(asked, context))) ? yes : programsInstalled.check(asked, context),
 }
 
 export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
@@ -129,7 +129,7 @@ export const roomForRestore: Precondition<OnHost & { readonly path: string }> = 
   onAnyHost: true,
   check: async ({ cluster, host: name, path }, context) => {
     const host = etcdHost({ cluster, host: name }, context)
-    const [bytes, begun] = await Promise.all([measureSize(host.remote, path), hasBegun(host)])
+    const [bytes, begun] = await Promise.all([measureSize(host.remote, path), hasBegunRestore(host)])
     if (begun) return yes
     if (bytes === undefined) return noSnapshot(name, path)
     return hasRoom(host.remote, restoreNeeds(host.layout, bytes))
@@ -170,7 +170,11 @@ export const roomForScratch: typeof drillPossible = {
 }
 
 /** Returns true if this run has started or finished a restore on the host. That data already occupies disk space. */
-export async function hasBegun({ remote: host, layout, context: { run } }: EtcdHost): Promise<boolean> {
+export async function hasBegunRestore({
+  remote: host,
+  layout,
+  context: { run },
+}: EtcdHost): Promise<boolean> {
   const script = `${placeFunctions}[ -d "$(scratch_of "$1" "$2")" ] || [ -d "$(scratch_of "$1" "$2.early")" ]`
   const { code } = await askScript(host, script, [layout.dataDir, scratchName('restore', run)])
   return code === 0 || isMadeBy(host, layout.dataDir, run)

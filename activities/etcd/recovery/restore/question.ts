@@ -8,7 +8,7 @@ import { definePureAction } from '../../../engine/action/pure-action.ts'
 import { restorePoint } from '../../backup/continuous/point.ts'
 import { branchPoint } from './begin-timeline.ts'
 import { consequencesOfRecovery } from './consequences.ts'
-import { figuresOf, recoveryQuestion } from './figures.ts'
+import { recoveryFigures, recoveryQuestion } from './figures.ts'
 import { replacedLeases } from './replace-leases.ts'
 
 const text = z.string()
@@ -71,7 +71,7 @@ export const recoverQuestion = definePureAction({
       throw new RefusedError(`This snapshot cannot be used: ${why} Choose another snapshot.`, {
         code: 'restore-impossible',
       })
-    const figures = figuresOf(asked)
+    const figures = recoveryFigures(asked)
     const list = consequencesOfRecovery(asked, figures)
     const textOf = (...kinds: readonly ConsequenceKind[]) =>
       capitalized(list.flatMap((one) => (kinds.includes(one.kind) ? one.text : [])).join('\n'))

@@ -1,6 +1,6 @@
 import { canonicalText } from '../../../../dsl/util/canonical.ts'
 import { recordOf } from '../../../../dsl/util/json.ts'
-import { asJson, jsonIn } from '../../../common/as-json.ts'
+import { asJson, tryParseJson } from '../../../common/as-json.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import { plainName } from '../../../host/files/shell-functions.ts'
 import { readTextOnHost } from '../../../host/inspect/text-on-host.ts'
@@ -35,7 +35,7 @@ export async function noteSent(context: ActionContext, asked: Sending, output: o
 /** Returns the stored output if it was produced from the same inputs. */
 export async function readSent(context: ActionContext, asked: Sending): Promise<unknown> {
   const { host, path } = noteOf(context, asked)
-  const noted = recordOf(jsonIn((await readTextOnHost(host, path)) ?? ''))
+  const noted = recordOf(tryParseJson((await readTextOnHost(host, path)) ?? ''))
   return noted['asked'] === canonicalText(asJson(asked)) ? noted['output'] : undefined
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { yes } from '../../../common/answer.ts'
-import { asJson, jsonIn } from '../../../common/as-json.ts'
+import { asJson, tryParseJson } from '../../../common/as-json.ts'
 import { blankOf, withBlanks } from '../../../common/blank.ts'
 import { ActionError } from '../../../common/failure.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
@@ -13,7 +13,7 @@ import { readTextOnHost } from '../../../host/inspect/text-on-host.ts'
 import { findBandwidth } from '../../backup/snapshots/bandwidth.ts'
 import { loginReadable } from '../../backup/snapshots/etcdctl-access.ts'
 import { hostFiles } from '../../backup/snapshots/files.ts'
-import { EtcdError, failureOf } from '../../access/client/errors.ts'
+import { EtcdError, etcdErrorOf } from '../../access/client/errors.ts'
 import { findKnownServers } from '../../applications/clients/patroni-servers.ts'
 import { askScript } from '../../access/host/ask.ts'
 import { etcdHost } from '../../access/host/etcd-host.ts'
@@ -107,8 +107,9 @@ export const leasesReplace = defineAction({
   },
   preconditions: [loginReadable, programsInstalled, roomForLeases],
   probe: async ({ host }, context) =>
-    replacedLeases.safeParse(jsonIn((await readTextOnHost(context.host(host), noteOn(host, context))) ?? ''))
-      .data,
+    replacedLeases.safeParse(
+      tryParseJson((await readTextOnHost(context.host(host), noteOn(host, context))) ?? ''),
+    ).data,
   run: async (asked, context) => {
     const beganAt = new Date().toISOString()
     const known = await knownTo(asked, context)
@@ -181,7 +182,7 @@ export async function readData(
   // etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
   const [keyspace, first] = [endpoint.keyspace(context.signal), Math.max(1, revision)]
   // etcdutl reports the last stored revision, which is too low if a compaction has removed a final deletion.
-  const isCompacted = (await failureOf(keyspace.get(Buffer.from([0]), first)))?.code === 'compacted'
+  const isCompacted = (await etcdErrorOf(keyspace.get(Buffer.from([0]), first)))?.code === 'compacted'
   return readLeasedData(keyspace, isCompacted ? (await keyspace.now()).revision : first, startedMs, known)
 }
 

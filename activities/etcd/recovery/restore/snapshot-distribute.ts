@@ -31,7 +31,7 @@ import { findSnapshot, type NamedSnapshot, unknownAbout, manifestViews } from '.
 import { noteSent, readSent, survivorSnapshot, editedDirectory } from './received-copies.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-stage.ts'
-import { answerOf } from '../../../common/answer-of.ts'
+import { checkAsPrecondition } from '../../../common/answer-of.ts'
 import { askScript, succeeds } from '../../access/host/ask.ts'
 import { revokeKeyFor } from '../../../host/copy/copy-key.ts'
 import type { EtcdLayout } from '../../../../dsl/etcd/layout.ts'
@@ -60,7 +60,9 @@ const snapshotDecryptable: Precondition<Pick<Input, 'cluster' | 'path'>> = {
   requires: 'For an encrypted backup, the inventory specifies an age identity file.',
   inputs: ['cluster', 'path'],
   check: async ({ cluster, path }, { inventory }) =>
-    path.endsWith('.age') ? answerOf(() => decryption(clusterNamed(inventory, cluster), path)) : yes,
+    path.endsWith('.age')
+      ? checkAsPrecondition(() => decryption(clusterNamed(inventory, cluster), path))
+      : yes,
 }
 
 const roomForSnapshot: Precondition<Omit<Input, 'addHash'>> = {

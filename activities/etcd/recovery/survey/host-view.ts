@@ -1,11 +1,11 @@
 import type { ObservedHost } from '../../diagnosis/observe/observation.ts'
 import type { HostView } from './survey-view.ts'
-import { blockers, clusterOn, standingOf } from '../../diagnosis/rules/standing.ts'
+import { blockers, clusterOn, classifyHost } from '../../diagnosis/rules/standing.ts'
 
 /** Converts an observed host to the form that `recover.survey` reports. */
 export function hostViewOf(seen: ObservedHost): HostView {
   const { host, member, reachable, service, data, owner, path, status, lastStart, leaderLostAt } = seen
-  const standing = standingOf(seen)
+  const standing = classifyHost(seen)
   const fails = standing === 'damaged' || standing === 'failed' || standing === 'repair'
   const said = status && {
     revision: status.revision,

@@ -5,7 +5,7 @@ import type { HostView } from './survey-view.ts'
  * Describes a loss in a sentence. `amount` is `count` with its unit. `why` explains why more may be lost; "" means
  * the count is exact.
  */
-export function lossText(count: number, amount: string, why: string): string {
+export function lossSentence(count: number, amount: string, why: string): string {
   if (why === '') return count === 0 ? 'There are none.' : `That amounts to ${amount}.`
   return `The number is unknown${count === 0 ? '' : ` (at least ${amount})`}. ${why}`
 }

@@ -8,9 +8,9 @@ import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
 import { type HostView, type RecoverySurvey, type RecoveryWay, useWorkingCluster } from './survey-view.ts'
 import { findingContextOf } from '../../diagnosis/rules/diagnose.ts'
 import { decideRecovery, hostsThat, judgeSplit, mostCommon } from '../../diagnosis/rules/recovery.ts'
-import { standingOf, clusterOn, isUnmounted } from '../../diagnosis/rules/standing.ts'
+import { classifyHost, clusterOn, isUnmounted } from '../../diagnosis/rules/standing.ts'
 import { hostViewOf } from './host-view.ts'
-import { lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
+import { lossSentence, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 import { countOf } from '../../../../dsl/util/text.ts'
 import { judgeHistory } from '../../diagnosis/rules/history.ts'
 import { conflictsOf, historyToRecover } from './lost-history.ts'
@@ -51,7 +51,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   }
   // A member that is running without a leader also qualifies. Its data is read after it is stopped.
   const usable = seen.hosts
-    .filter((host) => standingOf(host) === 'runs' || (host.database && standingOf(host) !== 'damaged'))
+    .filter((host) => classifyHost(host) === 'runs' || (host.database && classifyHost(host) !== 'damaged'))
     .map(hostViewOf)
     .filter((host) => host.member !== '' && isWanted(host))
   // Terms and indexes of different histories cannot be compared.
@@ -237,12 +237,12 @@ function survivorChoice(hosts: readonly HostView[], usable: readonly HostView[],
   const chosen = { possible: true, host, path, revision, at: '' }
   if (index === 0) {
     const why = known.whyIndexUnknown || `The log on ${host} cannot be read until etcd is stopped.`
-    return { ...chosen, loses: `The entries after the end of its log. ${lossText(0, '', why)}` }
+    return { ...chosen, loses: `The entries after the end of its log. ${lossSentence(0, '', why)}` }
   }
   const unsure = commit > 0 && commit < index && uncommittedText(index - commit)
   const behind = known.knownIndex - index
   const amount = `${countOf(behind, 'entry', 'entries')} in another member's log (up to index ${known.knownIndex})`
-  const loss = lossText(behind, amount, sentences(known.whyIndexUnknown, unsure))
+  const loss = lossSentence(behind, amount, sentences(known.whyIndexUnknown, unsure))
   return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
 }
 
@@ -262,8 +262,8 @@ function snapshotChoice({ newestBackup: newest, backups, point }: Kept, known: K
   const amount = `${countOf(behind, 'revision')} up to the highest known revision (${known.knownRevision})`
   const foreign = `The backup belongs to cluster ${newest.clusterId}, but the data directories belong to ${known.clusterId}.`
   const loss = [newest.clusterId, ''].includes(known.clusterId)
-    ? lossText(behind, amount, known.whyRevisionUnknown)
-    : lossText(0, '', foreign)
+    ? lossSentence(behind, amount, known.whyRevisionUnknown)
+    : lossSentence(0, '', foreign)
   const unread = newest.state === 'unread' ? ['The backup has not been verified yet.'] : []
   const loses = [`${since}.`, loss, ...unread, ...rejected, ...(point?.problems ?? [])].join(' ')
   return { possible: true, host, path, revision, at: takenAt, loses }
