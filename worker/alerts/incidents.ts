@@ -14,12 +14,12 @@ import { messageOf } from '../../dsl/util/text.ts'
 import type { RemedyFacts, IncidentLoadRequest } from '../../workflows/contract/incident.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
 import { withContext } from '../start/begin-run.ts'
-import { compiledOnce } from '../start/load.ts'
 import { recordBeginning } from '../record/put-on-record.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
 import type { WorkerParts } from '../parts.ts'
 import { digestOf } from '../../audit/record/chain.ts'
 import { systemOf } from '../../dsl/systems.ts'
+import { compiledOnce } from '../runbooks/compiled-once.ts'
 
 /** Records the start of an incident and its alerts. Throws `InputError` if the cluster is unknown. */
 export async function beginIncident(request: IncidentLoadRequest, parts: WorkerParts): Promise<LoadedRun> {

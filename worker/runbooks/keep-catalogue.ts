@@ -5,12 +5,12 @@ import { catalogueId } from '../../views/pages/run-page.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { cataloguePage } from '../../workflows/catalogue/catalogue-page.ts'
-import { compiledOnce } from '../start/load.ts'
 import { isRunbook, readRunbooks, type RunbookOnDisk } from './runbooks.ts'
 import type { WorkerParts } from '../parts.ts'
 import { keepRepeating } from '../repeat.ts'
 import { sha256 } from '../../audit/record/chain.ts'
 import { describeWorkflow } from '../locks/describe.ts'
+import { compiledOnce } from './compiled-once.ts'
 
 const everyMs = 10_000
 

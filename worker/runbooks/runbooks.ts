@@ -12,6 +12,7 @@ import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { packageRoot } from '../../activities/common/package-root.ts'
 import { hasTopKey, topKeys } from '../../dsl/yaml/top-keys.ts'
+import { cached } from '../../dsl/util/cached.ts'
 
 export interface RunbookOnDisk {
   /** The file path. It is relative if the file is under the working directory. */
@@ -120,7 +121,7 @@ export function runbookNamed(
     throw new InputError(
       `Two runbooks are named "${name}": ${first.file} and ${second.file}. Remove or rename one.`,
     )
-  const program = compiled(first, catalogue, libraryOf(sources)).compiled
+  const program = compiled(first, catalogue, sharedLibrary(sources)).compiled
   if (program.ok)
     return {
       program: program.value,
@@ -130,6 +131,9 @@ export function runbookNamed(
     `The runbook "${name}" has errors.\n${printProblems(program.problems, textsOf(sources))}`,
   )
 }
+
+/** The compiler caches called runbooks by library. */
+const sharedLibrary = cached((sources: readonly RunbookOnDisk[]) => libraryOf(sources))
 
 /** The number of warnings is limited because they are stored in the run's history. */
 const maxWarnings = 20

@@ -6,9 +6,10 @@ import { suggest } from '../../dsl/util/near.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { selectClusters } from '../../dsl/inventory/select-clusters.ts'
 import type { FleetLoaded } from '../../workflows/contract/run-api.ts'
-import { compiledOnce, type Loaded, type LoadOptions, loadRunbook } from './load.ts'
+import { type Loaded, type LoadOptions, loadRunbook } from './load.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
 import { anySystem, systemOf, routineRunbooks } from '../../dsl/systems.ts'
+import { compiledOnce } from '../runbooks/compiled-once.ts'
 
 /**
  * Validates a fleet request. Checks the runbook's inputs for every cluster up front, so that the fleet changes nothing

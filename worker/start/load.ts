@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util'
 import { InputError } from '../../activities/common/failure.ts'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import { digestOf } from '../../audit/record/chain.ts'
@@ -12,7 +11,8 @@ import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
-import { isBuiltIn, readRunbooks, runbookNamed, type RunbookOnDisk } from '../runbooks/runbooks.ts'
+import { isBuiltIn, readRunbooks } from '../runbooks/runbooks.ts'
+import { compiledOnce } from '../runbooks/compiled-once.ts'
 
 export interface LoadOptions {
   readonly runbook: string
@@ -77,33 +77,6 @@ const optionHint = (problems: readonly { readonly input: string }[]): string =>
   problems.some(({ input }) => input === 'by' || input === 'reason')
     ? `\nPass your name and reason like this: "${runOptionsKey}": {"by": "…", "reason": "…"}.`
     : ''
-
-type Compiled = ReturnType<typeof runbookNamed> & { readonly hash: string }
-
-/** Caches the most recently read runbooks and their compiled programs. They rarely change between runs. */
-let last:
-  | {
-      readonly sources: readonly RunbookOnDisk[]
-      readonly catalogue: Catalogue
-      readonly compiled: Map<string, Compiled>
-    }
-  | undefined
-
-/** Throws `InputError` for an unknown or invalid runbook. */
-export function compiledOnce(
-  name: string,
-  sources: readonly RunbookOnDisk[],
-  catalogue: Catalogue,
-): Compiled {
-  if (last?.catalogue !== catalogue || !isDeepStrictEqual(last.sources, sources))
-    last = { sources, catalogue, compiled: new Map() }
-  const known = last.compiled.get(name)
-  if (known) return known
-  const { program, warnings } = runbookNamed(name, sources, catalogue)
-  const compiled = { program, hash: digestOf(program), warnings }
-  last.compiled.set(name, compiled)
-  return compiled
-}
 
 /** True for a built-in runbook without a step that runs a given command. Throws `InputError` if it is invalid. */
 export async function takesNoCommand(
