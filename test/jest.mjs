@@ -19,8 +19,14 @@ export async function jest(label, jestArguments, { node = process.execPath, envi
   const code = await run(
     node,
     [join(root, 'node_modules/jest/bin/jest.js'), '--json', `--outputFile=${results}`, ...jestArguments],
-    // etcd and Temporal need less CPU time with one thread for Go code.
-    { NODE_NO_WARNINGS: '1', GOMAXPROCS: '1', ...environment },
+    {
+      NODE_NO_WARNINGS: '1',
+      NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --require=${JSON.stringify(join(root, 'test/v8-flags.cjs'))}`,
+      // etcd and Temporal need less CPU time with one thread for Go code, and with fewer garbage collections.
+      GOMAXPROCS: '1',
+      GOGC: '300',
+      ...environment,
+    },
   )
   if (!existsSync(results)) return { passed: 0, failed: 1, skipped: 0, suites: [] }
   const report = JSON.parse(readFileSync(results, 'utf8'))
