@@ -38,14 +38,17 @@ describe('quorate demo', () => {
     expect(processesOf(home)).toEqual([])
   })
 
-  test.each(sampled([3_000, 400]))('ended by Ctrl-C after %i ms it leaves no process', async (afterMs) => {
-    const { child, ended } = quorate(['demo'])
-    await new Promise((resolve) => setTimeout(resolve, afterMs))
-    child.kill('SIGINT')
-    const { code } = await ended
-    expect([130, null]).toContain(code)
-    expect(processesOf(home)).toEqual([])
-  })
+  campaignTest.each(sampled([3_000, 400]))(
+    'ended by Ctrl-C after %i ms it leaves no process',
+    async (afterMs) => {
+      const { child, ended } = quorate(['demo'])
+      await new Promise((resolve) => setTimeout(resolve, afterMs))
+      child.kill('SIGINT')
+      const { code } = await ended
+      expect([130, null]).toContain(code)
+      expect(processesOf(home)).toEqual([])
+    },
+  )
 })
 
 describe('quorate demo --keep', () => {

@@ -26,8 +26,6 @@ export async function provideForFull(say) {
     await provideObjectStore('seaweedfs', say)
     await finder.temporalTestServer()
     await finder.etcd('3.7')
-    await provideKubernetes(say)
-    await provideOtherNode(say)
     await provideRelease(say)
   }
   // Only one apt-get can run at a time.
@@ -36,6 +34,7 @@ export async function provideForFull(say) {
     await provideHosts(say)
     await providePostgres(say)
     if (spawnSync('haproxy', ['-v']).status !== 0) await aptInstall('haproxy', say)
+    if (spawnSync('redis-server', ['--version']).status !== 0) await aptInstall('redis-server', say)
     const shells = ['tcsh', 'zsh', 'fish'].filter((shell) => spawnSync(shell, ['-c', 'true']).status !== 0)
     if (shells.length > 0) await aptInstall(shells.join(' '), say)
     return findBrowser(say)
@@ -48,9 +47,11 @@ export async function provideForFull(say) {
 export async function provideForCampaign(say) {
   await (await finderFor(say)).etcd('3.4')
   const environment = await provideForFull(say)
+  await provideKubernetes(say)
+  await provideOtherNode(say)
   await provideObjectStore('garage', say)
   // Since Debian 13, each Prometheus binary has its own package.
-  const programs = ['redis-server', 'squid', 'buildah', 'prometheus', 'promtool', 'prometheus-alertmanager']
+  const programs = ['squid', 'buildah', 'prometheus', 'promtool', 'prometheus-alertmanager']
   for (const name of programs) if (spawnSync(name, ['--version']).status !== 0) await aptInstall(name, say)
   return environment
 }

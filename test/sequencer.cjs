@@ -9,12 +9,10 @@ const longest = [
   'test/odd/sample.',
   'test/process/open-runs.',
   'test/process/report.',
-  'test/process/cuts.',
   'cli/demo.',
   'test/process/decisions.',
   'test/process/guards.',
   'test/process/rollback.',
-  'test/process/probe.',
   // Tests with a browser come long after those with a hosts lab. Chromium fails its requests with ERR_NETWORK_CHANGED
   // whenever the machine gains or loses an address, as it does for every such lab.
   'test/process/ui.',

@@ -10,7 +10,7 @@ import {
 } from '../support/world.ts'
 
 /**
- * Tests etcd-migrate-node on the process lab while a client writes. test/process/cuts.full.test.ts covers etcd 3.6, and
+ * Tests etcd-migrate-node on the process lab while a client writes. cuts.test.ts covers etcd 3.6, and
  * test/campaign/hosts/migrate.test.ts covers 3.7.
  */
 describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {

@@ -55,6 +55,6 @@ describe.each([
   'activities/host/ssh/streams.full',
   'activities/host/ssh/own-host.full',
   'activities/host/copy/copy.full',
-  'test/process/cuts.full',
+  'test/campaign/cuts',
   'test/procedures/move',
 ])('over OpenSSH: %s', (file) => void jest.requireActual(`../../${file}.test.ts`))

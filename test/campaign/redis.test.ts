@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
 import { until } from '../support/until.ts'
 import { startWorld, type World } from '../support/world.ts'
-import { redisPassword, type RedisSite, startRedis } from './redis-site.ts'
+import { redisPassword, type RedisSite, startRedis } from '../support/redis-site.ts'
 
 const example = resolve(__dirname, '../../examples/redis')
 const describeHere = spawnSync('redis-server', ['--version']).status === 0 ? describe : describe.skip

@@ -85,7 +85,7 @@ describeOnHosts('a cluster on real hosts', () => {
   })
 
   // A real etcd cannot be paused during shutdown, so a shell with the same name and open file stands in for it.
-  test.each([
+  campaignTest.each([
     ['etcd', 'member/snap/db', 'signal after closing', true],
     ['etcd', '0.wal', 'signal after closing', true],
     ['etcd', 'other', 'no signal', true],
@@ -170,26 +170,29 @@ describeOnHosts('a cluster on real hosts', () => {
     await untilSound(world, names)
   })
 
-  test('a host reboots once although the worker dies meanwhile, and gets its work directory back', async () => {
-    const hosts = names.map(hostOf)
-    await shell(world.lab, hosts[0] ?? '', 'rm -r /var/lib/quorate/jobs; chown root /var/lib/quorate')
-    const { lost } = await whileWriting(world, async () => {
-      const inputs = {
-        cluster: 'demo',
-        // Each boot appends a letter to /boots.
-        command: 'touch /run/patched /boots; echo "w+ /boots - - - - x" >/etc/tmpfiles.d/boots.conf',
-        spares: false,
-      }
-      const patching = await world.start('etcd-patch-hosts', { ...inputs, soak: '1s', ask: false })
-      await begun(patching, '/reboot')
-      await world.worker.kill()
-      await world.worker.start()
-      await patching.result()
-    })
-    expect(lost).toEqual([])
-    const since = 'test ! -e /run/patched && cat /boots'
-    expect(await Promise.all(hosts.map((host) => shell(world.lab, host, since)))).toEqual(['x', 'x', 'x'])
-  })
+  campaignTest(
+    'a host reboots once although the worker dies meanwhile, and gets its work directory back',
+    async () => {
+      const hosts = names.map(hostOf)
+      await shell(world.lab, hosts[0] ?? '', 'rm -r /var/lib/quorate/jobs; chown root /var/lib/quorate')
+      const { lost } = await whileWriting(world, async () => {
+        const inputs = {
+          cluster: 'demo',
+          // Each boot appends a letter to /boots.
+          command: 'touch /run/patched /boots; echo "w+ /boots - - - - x" >/etc/tmpfiles.d/boots.conf',
+          spares: false,
+        }
+        const patching = await world.start('etcd-patch-hosts', { ...inputs, soak: '1s', ask: false })
+        await begun(patching, '/reboot')
+        await world.worker.kill()
+        await world.worker.start()
+        await patching.result()
+      })
+      expect(lost).toEqual([])
+      const since = 'test ! -e /run/patched && cat /boots'
+      expect(await Promise.all(hosts.map((host) => shell(world.lab, host, since)))).toEqual(['x', 'x', 'x'])
+    },
+  )
 
   test('the cluster is restored from its backup, and only the writes after the backup are lost', async () => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()

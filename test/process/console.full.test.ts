@@ -14,6 +14,7 @@ import { otherClient } from '../support/keys.ts'
 import { setBackup } from '../support/object-store.ts'
 import { eventually, until } from '../support/until.ts'
 import { type ServerProcess, serverProcess, startWorld, type World } from '../support/world.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 const asks = `runbook: 1
 name: asks
@@ -177,7 +178,7 @@ outputs:
     expect(await textOf(page)).toMatch(/done.*etcd-2\s+2027-03-01T02:00:30Z\s+h3.*ada \(verified\)/s)
   })
 
-  test('a click on the axis fills in the form, which restores a deleted key', async () => {
+  campaignTest('a click on the axis fills in the form, which restores a deleted key', async () => {
     const client = otherClient(world.endpoints[0] ?? '')
     await client.put('/app/setting').value('42')
     const writtenMs = Date.now()

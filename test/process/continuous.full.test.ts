@@ -82,7 +82,7 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     expect(outputs).toMatchObject({ notCompared: [], wholeUntil: expect.stringMatching(/^2/) })
   })
 
-  test('it goes back to a time although it is healthy', async () => {
+  campaignTest('it goes back to a time although it is healthy', async () => {
     const before = await values()
     const time = await untilWhole()
     await client.delete().prefix('config/')

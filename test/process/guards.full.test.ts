@@ -326,7 +326,7 @@ describe('a runbook', () => {
     expect([lost, await countLive()]).toEqual([[], 2])
   })
 
-  test('that stops members with own commands and actions stops only one', async () => {
+  campaignTest('that stops members with own commands and actions stops only one', async () => {
     const run = await begin('own-stops')
     expect(await failureMessage(run)).toMatch(/etcd-3 on h3 was not taken out of service/)
     expect(await countLive()).toBe(2)
@@ -336,7 +336,7 @@ describe('a runbook', () => {
     expect(stops[1]?.note).toMatch(/etcd-2 on h2 was not taken out of service/)
   })
 
-  test('for another system follows what its own actions say', async () => {
+  campaignTest('for another system follows what its own actions say', async () => {
     const plan = await world.connection.client.workflow.execute('quoratePlan', {
       workflowId: 'plan-site',
       taskQueue: 'quorate',

@@ -41,6 +41,7 @@ import {
   withClient,
   type World,
 } from '../support/world.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 /**
  * Tests the starter policy on a lab: who can start runs, which approvals they need, and what an unauthorized client can
@@ -453,104 +454,110 @@ test('the engine asks once for a disruption that the runbook does not ask for, a
   expect((await reportOf(run))?.troubles).toEqual([])
 })
 
-test('the approver of a reconfiguration sees the admitted request, the old and new setting, and a warning', async () => {
-  const settings = 'settings=quota-backend-bytes=16384'
-  const started = await quorate(
-    'ada',
-    'run',
-    'etcd-reconfigure',
-    '-c',
-    'demo',
-    '-i',
-    settings,
-    '--reason',
-    'CHG-7',
-  )
-  const run = runWithId(world.connection, (await openRuns('etcd-reconfigure'))[0]?.id ?? '')
-  const waiting = await waitingOf(run)
-  const { currentDetails } = await run.handle.query<{ currentDetails: string }>(
-    '__temporal_workflow_metadata',
-  )
-  const { out: shown } = await quorate('grace', 'show', run.id)
-  await until('the notification', () => readFileSync(notices, 'utf8').includes('CHG-7'))
-  const views = [
-    started.out,
-    shown,
-    currentDetails,
-    plainText(questionMessage(waiting, run.id)),
-    readFileSync(notices, 'utf8'),
-  ]
-  for (const view of views)
-    expect(view.replaceAll('\\', '').replaceAll('&gt;', '>')).toMatch(
-      /ada \(verified\) asks to run etcd-reconfigure on demo.*CHG-7.*16384.*2 GiB \(default\) -> 16 KiB.*WARNING: the database already has/s,
+campaignTest(
+  'the approver of a reconfiguration sees the admitted request, the old and new setting, and a warning',
+  async () => {
+    const settings = 'settings=quota-backend-bytes=16384'
+    const started = await quorate(
+      'ada',
+      'run',
+      'etcd-reconfigure',
+      '-c',
+      'demo',
+      '-i',
+      settings,
+      '--reason',
+      'CHG-7',
     )
-  expect(shown).toMatch(/read from the audit log.*Next, the run will:.*stop etcd/s)
-  await answer(run, 'grace', 'reject')
-  expect(await failureMessage(run)).toContain('Nothing was changed')
-})
+    const run = runWithId(world.connection, (await openRuns('etcd-reconfigure'))[0]?.id ?? '')
+    const waiting = await waitingOf(run)
+    const { currentDetails } = await run.handle.query<{ currentDetails: string }>(
+      '__temporal_workflow_metadata',
+    )
+    const { out: shown } = await quorate('grace', 'show', run.id)
+    await until('the notification', () => readFileSync(notices, 'utf8').includes('CHG-7'))
+    const views = [
+      started.out,
+      shown,
+      currentDetails,
+      plainText(questionMessage(waiting, run.id)),
+      readFileSync(notices, 'utf8'),
+    ]
+    for (const view of views)
+      expect(view.replaceAll('\\', '').replaceAll('&gt;', '>')).toMatch(
+        /ada \(verified\) asks to run etcd-reconfigure on demo.*CHG-7.*16384.*2 GiB \(default\) -> 16 KiB.*WARNING: the database already has/s,
+      )
+    expect(shown).toMatch(/read from the audit log.*Next, the run will:.*stop etcd/s)
+    await answer(run, 'grace', 'reject')
+    expect(await failureMessage(run)).toContain('Nothing was changed')
+  },
+)
 
-test('a fleet, a schedule and the continuous backup run by inheritance and standing grants', async () => {
-  const fleet = runWithId(
-    world.connection,
-    await startFleet(as('ada'), { runbook: 'etcd-inspect', clusters: 'demo' }, { by: 'ada' }),
-  )
-  await fleet.result()
-  expect(ofName(await eventsOf({ id: `${fleet.id}-demo` }), 'run.admitted')).toMatchObject([
-    { data: { by: 'ada', signer: 'ada', rule: 'operators' } },
-  ])
+campaignTest(
+  'a fleet, a schedule and the continuous backup run by inheritance and standing grants',
+  async () => {
+    const fleet = runWithId(
+      world.connection,
+      await startFleet(as('ada'), { runbook: 'etcd-inspect', clusters: 'demo' }, { by: 'ada' }),
+    )
+    await fleet.result()
+    expect(ofName(await eventsOf({ id: `${fleet.id}-demo` }), 'run.admitted')).toMatchObject([
+      { data: { by: 'ada', signer: 'ada', rule: 'operators' } },
+    ])
 
-  expect(
-    await quorate('ada', 'schedule', 'etcd-rolling-restart', '-c', 'demo', '--every', '1h'),
-  ).toMatchObject({
-    code: 2,
-    err: expect.stringContaining('A schedule is not allowed to run etcd-rolling-restart'),
-  })
-  await createSchedule(as('bob'), {
-    name: 'nightly',
-    runbook: 'etcd-backup',
-    inputs: demo,
-    by: 'bob',
-    cron: ['CRON_TZ=Asia/Kolkata 0/8 * * * * * *'],
-  })
-  // This becomes a request, which must not hold up the scheduled times.
-  await world.connection.client.schedule.getHandle('quorate/nightly').trigger()
-  const scheduled = async () =>
-    (await listRuns(world.connection)).filter(({ id }) => id.startsWith('nightly-'))
-  await until('a scheduled backup', async () => (await scheduled()).some(({ phase }) => phase === 'done'))
-  await deleteSchedule(world.connection, 'nightly')
-  const id = (await scheduled()).find(({ phase }) => phase === 'done')?.id ?? ''
-  expect(ofName(await eventsOf({ id }), 'run.admitted')).toMatchObject([{ data: { creator: 'bob' } }])
-  const { memo = {} } = await world.connection.client.workflow.getHandle(id).describe()
-  const early = await world.connection.client.workflow.start('etcd-backup', {
-    taskQueue: 'quorate',
-    workflowId: 'nightly-2099-01-01T00:00:00Z',
-    args: [demo],
-    memo,
-  })
-  expect(await waitingOf(runWithId(world.connection, early.workflowId))).toMatchObject({
-    approval: { request: true },
-  })
-  await early.terminate()
+    expect(
+      await quorate('ada', 'schedule', 'etcd-rolling-restart', '-c', 'demo', '--every', '1h'),
+    ).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('A schedule is not allowed to run etcd-rolling-restart'),
+    })
+    await createSchedule(as('bob'), {
+      name: 'nightly',
+      runbook: 'etcd-backup',
+      inputs: demo,
+      by: 'bob',
+      cron: ['CRON_TZ=Asia/Kolkata 0/8 * * * * * *'],
+    })
+    // This becomes a request, which must not hold up the scheduled times.
+    await world.connection.client.schedule.getHandle('quorate/nightly').trigger()
+    const scheduled = async () =>
+      (await listRuns(world.connection)).filter(({ id }) => id.startsWith('nightly-'))
+    await until('a scheduled backup', async () => (await scheduled()).some(({ phase }) => phase === 'done'))
+    await deleteSchedule(world.connection, 'nightly')
+    const id = (await scheduled()).find(({ phase }) => phase === 'done')?.id ?? ''
+    expect(ofName(await eventsOf({ id }), 'run.admitted')).toMatchObject([{ data: { creator: 'bob' } }])
+    const { memo = {} } = await world.connection.client.workflow.getHandle(id).describe()
+    const early = await world.connection.client.workflow.start('etcd-backup', {
+      taskQueue: 'quorate',
+      workflowId: 'nightly-2099-01-01T00:00:00Z',
+      args: [demo],
+      memo,
+    })
+    expect(await waitingOf(runWithId(world.connection, early.workflowId))).toMatchObject({
+      approval: { request: true },
+    })
+    await early.terminate()
 
-  const settings = {
-    host: 'h4',
-    directory: join(world.directory, 'backups'),
-    ...(await ageSettings(world.directory)),
-  }
-  const sinceMs = Date.now()
-  setBackup(world.lab.inventory, { ...settings, continuous: true }, 'demo')
-  await until(
-    'the changes to be stored',
-    async () => ((await readWholeTimes(world.connection.client, 'demo'))['h4'] ?? 0) > sinceMs,
-  )
-  await until(
-    'the backups to end',
-    async () => (await openRuns('etcd-backup')).length + (await openRuns('nightly')).length === 0,
-  )
-  setBackup(world.lab.inventory, settings, 'demo')
-})
+    const settings = {
+      host: 'h4',
+      directory: join(world.directory, 'backups'),
+      ...(await ageSettings(world.directory)),
+    }
+    const sinceMs = Date.now()
+    setBackup(world.lab.inventory, { ...settings, continuous: true }, 'demo')
+    await until(
+      'the changes to be stored',
+      async () => ((await readWholeTimes(world.connection.client, 'demo'))['h4'] ?? 0) > sinceMs,
+    )
+    await until(
+      'the backups to end',
+      async () => (await openRuns('etcd-backup')).length + (await openRuns('nightly')).length === 0,
+    )
+    setBackup(world.lab.inventory, settings, 'demo')
+  },
+)
 
-test('the one approval of a restore to a time covers its outage and its data loss', async () => {
+campaignTest('the one approval of a restore to a time covers its outage and its data loss', async () => {
   const { revision } = await withClient(world, (client) => client.keys('', 1))
   await (await start('bob', 'etcd-backup')).result()
   const run = await start('ada', 'etcd-restore-to-time', { ...demo, revision, stable: '200ms' })
@@ -559,7 +566,7 @@ test('the one approval of a restore to a time covers its outage and its data los
   expect((await run.result()).outputs).toMatchObject({ restoredRevision: revision })
 })
 
-test('another user of the machine cannot start a run through --local', async () => {
+campaignTest('another user of the machine cannot start a run through --local', async () => {
   const { QUORATE_RUNBOOKS = '' } = world.environment
   const laptop = {
     QUORATE_HOME: join(directory, 'laptop'),
@@ -614,30 +621,33 @@ test('`approved` does not bypass the policy, and emergency access is notified an
   )
 })
 
-test('a signed alert leads to a recovery whose one approval covers the restores that it calls', async () => {
-  for (const host of ['h2', 'h3'])
-    rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
-  const key = { QUORATE_KEY: keyFile('alerts'), QUORATE_SIGNER: 'alerts' }
-  const receiver = await startReceiver({ ...world, environment: { ...world.environment, ...key } })
-  await receiver.send(firing({ alertname: 'etcdInsufficientMembers', ...demo }))
-  await receiver.stop()
-  await until('the incident', async () => (await openRuns('incident')).length > 0)
-  const incident = runWithId(world.connection, (await openRuns('incident'))[0]?.id ?? '')
-  const harm = { ...demo, kind: 'data-loss', source: 'h1' }
-  expect(await waitingOf(incident)).toMatchObject({ covers: { harm, starts: { runbook: 'etcd-recover' } } })
-  await answer(incident, 'ada')
-  await until('the recovery', async () => (await openRuns('etcd-recover')).length > 0)
-  const run = runWithId(world.connection, (await openRuns('etcd-recover'))[0]?.id ?? '')
-  expect(await waitingOf(run)).toMatchObject({ covers: { harm } })
-  await expect(answer(run, 'ada')).rejects.toThrow('another user must approve')
-  await answer(run, 'grace')
-  expect((await run.result()).outputs).toMatchObject({ way: 'survivor' })
-  await untilSound({ endpoints: world.endpoints.slice(0, 3) }, 3)
-  expect(await withClient(world, (client) => client.count())).toBeGreaterThanOrEqual(100)
-  expect((await incident.result()).outputs).toMatchObject({ outcome: 'cured' })
-})
+campaignTest(
+  'a signed alert leads to a recovery whose one approval covers the restores that it calls',
+  async () => {
+    for (const host of ['h2', 'h3'])
+      rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+    const key = { QUORATE_KEY: keyFile('alerts'), QUORATE_SIGNER: 'alerts' }
+    const receiver = await startReceiver({ ...world, environment: { ...world.environment, ...key } })
+    await receiver.send(firing({ alertname: 'etcdInsufficientMembers', ...demo }))
+    await receiver.stop()
+    await until('the incident', async () => (await openRuns('incident')).length > 0)
+    const incident = runWithId(world.connection, (await openRuns('incident'))[0]?.id ?? '')
+    const harm = { ...demo, kind: 'data-loss', source: 'h1' }
+    expect(await waitingOf(incident)).toMatchObject({ covers: { harm, starts: { runbook: 'etcd-recover' } } })
+    await answer(incident, 'ada')
+    await until('the recovery', async () => (await openRuns('etcd-recover')).length > 0)
+    const run = runWithId(world.connection, (await openRuns('etcd-recover'))[0]?.id ?? '')
+    expect(await waitingOf(run)).toMatchObject({ covers: { harm } })
+    await expect(answer(run, 'ada')).rejects.toThrow('another user must approve')
+    await answer(run, 'grace')
+    expect((await run.result()).outputs).toMatchObject({ way: 'survivor' })
+    await untilSound({ endpoints: world.endpoints.slice(0, 3) }, 3)
+    expect(await withClient(world, (client) => client.count())).toBeGreaterThanOrEqual(100)
+    expect((await incident.result()).outputs).toMatchObject({ outcome: 'cured' })
+  },
+)
 
-test('a recovery asks once, about the recovery, before it stops the survivor', async () => {
+campaignTest('a recovery asks once, about the recovery, before it stops the survivor', async () => {
   for (const host of ['h2', 'h3']) {
     await world.lab.kill(host)
     rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
@@ -656,36 +666,39 @@ test('a recovery asks once, about the recovery, before it stops the survivor', a
   expect(await reportOf(run)).toMatchObject({ troubles: [], decisions: [{ ask: 1 }] })
 })
 
-test('without rules, an approval in advance counts where the policy accepts it, and an open run is adopted', async () => {
-  writeFileSync(policyFile, 'roles: { operator: [ada] }\ndecisions: { approve: operator }\n')
-  const stranger = await startRun(
-    world.connection,
-    'etcd-stop-cluster',
-    { ...demo, approved: true },
-    { by: 'mallory' },
-  )
-  await waitingOf(stranger)
-  await stranger.handle.executeUpdate('reject', { args: [{ by: 'ada' }] })
-  await failureMessage(stranger)
-  const own = await startRun(
-    world.connection,
-    'etcd-stop-cluster',
-    { ...demo, approved: true },
-    { by: 'ada' },
-  )
-  await own.result()
-  expect((await reportOf(own))?.decisions).toMatchObject([
-    { harm: { kind: 'outage' }, answers: [{ inAdvance: true, accepted: true, assurance: 'claimed' }] },
-  ])
+campaignTest(
+  'without rules, an approval in advance counts where the policy accepts it, and an open run is adopted',
+  async () => {
+    writeFileSync(policyFile, 'roles: { operator: [ada] }\ndecisions: { approve: operator }\n')
+    const stranger = await startRun(
+      world.connection,
+      'etcd-stop-cluster',
+      { ...demo, approved: true },
+      { by: 'mallory' },
+    )
+    await waitingOf(stranger)
+    await stranger.handle.executeUpdate('reject', { args: [{ by: 'ada' }] })
+    await failureMessage(stranger)
+    const own = await startRun(
+      world.connection,
+      'etcd-stop-cluster',
+      { ...demo, approved: true },
+      { by: 'ada' },
+    )
+    await own.result()
+    expect((await reportOf(own))?.decisions).toMatchObject([
+      { harm: { kind: 'outage' }, answers: [{ inAdvance: true, accepted: true, assurance: 'claimed' }] },
+    ])
 
-  const open = await startRun(world.connection, 'touch', demo, { by: 'grace' })
-  await waitingOf(open)
-  writeFileSync(policyFile, starter)
-  await expect(answer(open, 'ada')).rejects.toThrow('quorate policy adopt')
-  await until('the run to be listed', async () => (await openRuns(open.id)).length > 0)
-  const doctor = JSON.parse((await quorate('ada', 'doctor', '--json')).out)
-  expect(JSON.stringify(doctor)).toContain(`The policy blocks the active run ${open.id}`)
-  expect((await quorate('ada', 'policy', 'adopt', open.id)).out).toContain('Adopted')
-  await answer(open, 'ada')
-  await open.result()
-})
+    const open = await startRun(world.connection, 'touch', demo, { by: 'grace' })
+    await waitingOf(open)
+    writeFileSync(policyFile, starter)
+    await expect(answer(open, 'ada')).rejects.toThrow('quorate policy adopt')
+    await until('the run to be listed', async () => (await openRuns(open.id)).length > 0)
+    const doctor = JSON.parse((await quorate('ada', 'doctor', '--json')).out)
+    expect(JSON.stringify(doctor)).toContain(`The policy blocks the active run ${open.id}`)
+    expect((await quorate('ada', 'policy', 'adopt', open.id)).out).toContain('Adopted')
+    await answer(open, 'ada')
+    await open.result()
+  },
+)

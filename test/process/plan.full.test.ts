@@ -24,6 +24,7 @@ import {
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { failureOf, waitingOf } from '../hosts/decisions.ts'
 import { etcdctl } from '../support/wrong-data.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 /** Tests that planning the library's runbooks changes nothing, and runs the plans. */
 
@@ -135,7 +136,7 @@ describe('a plan changes nothing, and', () => {
     expect(made.membership).toMatchObject({ differences: [], lowest: { margin: 0 } })
   })
 
-  test('for a removal it is refused, unless the input permits a lower margin', async () => {
+  campaignTest('for a removal it is refused, unless the input permits a lower margin', async () => {
     const refused = await plan('etcd-remove-member', { member: 'etcd-2' })
     expect(refused.verdict).toMatchObject({
       kind: 'refused',
@@ -169,7 +170,7 @@ describe('a plan changes nothing, and', () => {
     }
   })
 
-  test('it can be started in the Temporal UI, which shows it', async () => {
+  campaignTest('it can be started in the Temporal UI, which shows it', async () => {
     const start = (id: string, input: unknown) =>
       world.connection.client.workflow.start('quoratePlan', {
         workflowId: `typed-${id}`,
@@ -269,7 +270,7 @@ describe('`quorate run --plan`', () => {
     expect(again.steps.some(({ expectedMs }) => expectedMs !== undefined)).toBe(true)
   })
 
-  test('is refused after a member was added, and changes nothing', async () => {
+  campaignTest('is refused after a member was added, and changes nothing', async () => {
     const file = planFile('grown.json')
     expect(await quorate(...backup, file)).toMatchObject({ code: 0 })
     const add = ['member', 'add', 'etcd-x', '--learner', '--peer-urls=http://127.0.0.1:1']

@@ -18,7 +18,7 @@ import { membersNow, startRun, startWorld, withClient, type World } from '../sup
 
 /**
  * A test client writes throughout each disaster, and the report must match what it observed. `rollback.full.test.ts`
- * and `kubeadm-tour.full.test.ts` do the same.
+ * and `kubeadm-tour.test.ts` do the same.
  */
 
 let world: World

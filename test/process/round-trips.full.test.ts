@@ -7,6 +7,7 @@ import { countedRun } from '../support/counted-run.ts'
 import { heldProgram } from '../support/held-program.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { eventually } from '../support/until.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 // Each command is a round trip to a host and starts a process there. Commands that can be repeated reuse an open shell;
 // all others open a session. The processes that a script starts are not counted, because polling makes them vary.
@@ -86,7 +87,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   /** A leader would need one more activity before it stops. */
   const demote = (from: string) => own.act('etcd.leader.move', { from })
 
-  test('upgrade', async () => {
+  campaignTest('upgrade', async () => {
     const older = await startLabActions({ minor: '3.5' })
     try {
       const inputs = { version: await offerVersion(older, '3.6'), soak: '0s', ask: false }
@@ -99,7 +100,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
     }
   })
 
-  test('restart', async () => {
+  campaignTest('restart', async () => {
     expect(await counts('etcd-rolling-restart', { soak: '0s', tryFirst: false })).toEqual([
       [15, 16, 42, 3],
       [3, 15, 30, 3, 18],
@@ -114,7 +115,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
     ])
   })
 
-  test('replacement', async () => {
+  campaignTest('replacement', async () => {
     await demote('etcd-2')
     expect(await counts('etcd-replace-member', { member: 'etcd-2', to: 'h5', stable: '0s' })).toEqual([
       [39, 67, 161, 15],
@@ -122,7 +123,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
     ])
   })
 
-  test.each([
+  campaignTest.each([
     ['survivor', [48, 106, 548, 42], [13, 25, 150, 17, 93]],
     ['snapshot', [44, 91, 449, 40], [19, 33, 182, 20, 119]],
   ])('recovery from a %s', async (way, all, down) => {

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { listSchedules, createSchedule, deleteSchedule } from '../../client/schedule.ts'
 import { until, eventually } from '../support/until.ts'
 import { runWithId, startWorld, type World } from '../support/world.ts'
-import { sampled } from '../support/breadth.ts'
+import { sampled, campaignTest } from '../support/breadth.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import { parseCron } from '../../client/parse-cron.ts'
 import { isInCalendar } from '../../dsl/policy/calendar.ts'
@@ -107,47 +107,51 @@ test('a date that does not exist is refused', async () => {
   await expect(parseCron(world.connection, ['0 0 30 2 *'])).rejects.toMatchObject({ name: 'Rejected' })
 })
 
-test('an imported fleet backs up the clusters after a dead one, and a missed time is reported once', async () => {
-  const { connection, lab } = world
-  const inventory = parse(readFileSync(lab.inventory, 'utf8'))
-  inventory.clusters.demo.spares = []
-  inventory.clusters.dead = { members: { only: 'h4' } }
-  writeFileSync(lab.inventory, stringify(inventory))
-  const fleet = {
-    name: 'all',
-    runbook: 'etcd-backup',
-    inputs: {},
-    fleet: { clusters: '*' },
-    cron: ['0 0 29 2 *'],
-  }
-  await createSchedule(connection, { ...fleet, by: 'ada' })
-  await until('the list', async () => (await listSchedules(connection)).length === 1)
-  const saved = JSON.stringify(await exportSchedules(connection))
-  await deleteSchedule(connection, 'all')
-  expect(await importSchedules(connection, parseSchedules(saved))).toEqual(['all'])
-  expect(await importSchedules(connection, parseSchedules(saved))).toEqual([])
-  await connection.client.schedule.getHandle('quorate/all').trigger()
-  await eventually(async () => {
-    const runs = (await listRuns(connection)).filter(({ id }) => id.startsWith('all-'))
-    expect(runs.map(({ cluster, phase }) => [cluster, phase])).toEqual([
-      ['demo', 'done'],
-      ['dead', 'failed'],
-      [undefined, 'failed'],
-    ])
-  }, 180_000)
+campaignTest(
+  'an imported fleet backs up the clusters after a dead one, and a missed time is reported once',
+  async () => {
+    const { connection, lab } = world
+    const inventory = parse(readFileSync(lab.inventory, 'utf8'))
+    inventory.clusters.demo.spares = []
+    inventory.clusters.dead = { members: { only: 'h4' } }
+    writeFileSync(lab.inventory, stringify(inventory))
+    const fleet = {
+      name: 'all',
+      runbook: 'etcd-backup',
+      inputs: {},
+      fleet: { clusters: '*' },
+      cron: ['0 0 29 2 *'],
+    }
+    await createSchedule(connection, { ...fleet, by: 'ada' })
+    await until('the list', async () => (await listSchedules(connection)).length === 1)
+    const saved = JSON.stringify(await exportSchedules(connection))
+    await deleteSchedule(connection, 'all')
+    expect(await importSchedules(connection, parseSchedules(saved))).toEqual(['all'])
+    expect(await importSchedules(connection, parseSchedules(saved))).toEqual([])
+    await connection.client.schedule.getHandle('quorate/all').trigger()
+    await eventually(async () => {
+      const runs = (await listRuns(connection)).filter(({ id }) => id.startsWith('all-'))
+      expect(runs.map(({ cluster, phase }) => [cluster, phase])).toEqual([
+        ['demo', 'done'],
+        ['dead', 'failed'],
+        [undefined, 'failed'],
+      ])
+    }, 180_000)
 
-  await createSchedule(connection, {
-    name: 'stuck',
-    runbook: 'ask-and-wait',
-    inputs: { cluster: 'demo' },
-    by: 'ada',
-    everyMs: 2000,
-  })
-  const missed = () => (existsSync(notices) && readFileSync(notices, 'utf8').match(/\/missed"/g)?.length) || 0
-  await until('the notification', () => missed() > 0)
-  const health = await scheduleChecker(connection.client, connection.taskQueue)()
-  expect(health.filter((one) => one.missed)).toMatchObject([{ name: 'stuck', missed: { isHeldUp: true } }])
-  const { findings } = JSON.parse((await quorate('doctor', '--json', '--host', 'h1')).out)
-  expect(findings).toContainEqual(expect.objectContaining({ check: 'schedules', state: 'problem' }))
-  expect(missed()).toBe(1)
-})
+    await createSchedule(connection, {
+      name: 'stuck',
+      runbook: 'ask-and-wait',
+      inputs: { cluster: 'demo' },
+      by: 'ada',
+      everyMs: 2000,
+    })
+    const missed = () =>
+      (existsSync(notices) && readFileSync(notices, 'utf8').match(/\/missed"/g)?.length) || 0
+    await until('the notification', () => missed() > 0)
+    const health = await scheduleChecker(connection.client, connection.taskQueue)()
+    expect(health.filter((one) => one.missed)).toMatchObject([{ name: 'stuck', missed: { isHeldUp: true } }])
+    const { findings } = JSON.parse((await quorate('doctor', '--json', '--host', 'h1')).out)
+    expect(findings).toContainEqual(expect.objectContaining({ check: 'schedules', state: 'problem' }))
+    expect(missed()).toBe(1)
+  },
+)

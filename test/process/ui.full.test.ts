@@ -207,7 +207,7 @@ withBrowser('the Temporal UI as the only client', () => {
     expect((await failureOf(run.handle)).message).toMatch(message)
   })
 
-  test('the catalogue comes back after somebody has ended it', async () => {
+  campaignTest('the catalogue comes back after somebody has ended it', async () => {
     const handle = world.connection.client.workflow.getHandle('quorate-START-HERE')
     await handle.terminate()
     await until('a new catalogue', async () => (await handle.describe()).status.name === 'RUNNING')

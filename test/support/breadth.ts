@@ -10,7 +10,8 @@ export const seed = Number(process.env['QUORATE_SEED'] ?? 1)
 export const sampled = <const Row>(rows: readonly Row[], count = 1): readonly Row[] =>
   inCampaign ? rows : rows.slice(0, count)
 
-type Register = (...args: Parameters<typeof test>) => void
+const nothing = (): void => undefined
 
 /** Registers a test that only the campaign runs. */
-export const campaignTest: Register = inCampaign ? test : () => undefined
+export const campaignTest: ((...args: Parameters<typeof test>) => void) & Pick<typeof test, 'each'> =
+  inCampaign ? test : Object.assign(() => undefined, { each: () => nothing })

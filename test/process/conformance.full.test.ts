@@ -1,12 +1,13 @@
+import { spawnSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
 import { expectConformance } from '../support/conformance.ts'
 import { until } from '../support/until.ts'
 import { startWorld, type World } from '../support/world.ts'
-import { redisPassword, startRedis } from './redis-site.ts'
+import { redisPassword, startRedis } from '../support/redis-site.ts'
 
-// RabbitMQ needs real hosts, so its turn is in hosts/rabbitmq.test.ts.
+// RabbitMQ needs real hosts, so its turn is in test/campaign/hosts/rabbitmq.test.ts.
 
 let world: World
 beforeAll(async () => {
@@ -33,7 +34,9 @@ test('etcd conforms', async () => {
   })
 })
 
-test('Redis conforms', async () => {
+const withRedis = spawnSync('redis-server', ['--version']).status === 0 ? test : test.skip
+
+withRedis('Redis conforms', async () => {
   const site = await startRedis(world, 3)
   try {
     const plan = () => quorateProcess(['plan', 'redis-rolling-restart', '-c', 'cache'], world.environment)

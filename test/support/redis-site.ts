@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { parseDocument } from 'yaml'
 import { allocatePorts } from '../../lab/ports.ts'
-import { until } from '../support/until.ts'
-import { type World } from '../support/world.ts'
+import { until } from './until.ts'
+import { type World } from './world.ts'
 
 export const redisPassword = 'test-password-of-redis'
 
