@@ -21,10 +21,12 @@ async function main([tiers = '', ...words]) {
   const has = (tier) => files.some((path) => tierOf(path) === tier)
   keepFilesInMemory(say)
   await makeReady(root, say)
-  const [environment, checked] = await Promise.all([
-    has('full') ? provideForFull(say) : has('procedures') ? provideForProcedures(say) : {},
-    has('full') && words.length === 0 ? check() : [],
-  ])
+  const checking = has('full') && words.length === 0 ? check() : []
+  const environment = await (has('full')
+    ? provideForFull(say)
+    : has('procedures')
+      ? provideForProcedures(say)
+      : {})
   say(`Ready after ${minutes(beganMs)}.`)
   // Three test files with a lab run at a time on two processors, because they wait half of the time.
   const workers = `--maxWorkers=${has('full') || has('procedures') ? 3 : '100%'}`
@@ -32,6 +34,8 @@ async function main([tiers = '', ...words]) {
   const matches = files.map((path) => `--testMatch=<rootDir>/${path}`)
   const options = [workers, ...matches, ...words.slice(patterns.length)]
   const suite = await jest(tiers.replace(',', '-'), options, { say, environment })
+  const checked = await checking
+  for (const { name } of checked.filter(({ failed }) => failed > 0)) say(`failed: npm run ${name}`)
   const longest = suite.suites.slice(0, 10).map(({ path, seconds }) => `${path} ${Math.round(seconds)} s`)
   say(`Longest: ${longest.join(', ')}`)
   say(`The whole took ${minutes(beganMs)}.`)
@@ -56,15 +60,13 @@ function filesToRun(tiers, patterns) {
 
 const minutes = (sinceMs) => `${((Date.now() - sinceMs) / 60_000).toFixed(1)} min`
 
-async function check() {
-  say('npm run check')
-  // The source is already built, so the two halves do not depend on each other.
-  const halves = ['check:types', 'check:files'].map((name) => run('npm', ['run', '--silent', name]))
-  return (await Promise.all(halves)).map((code) => ({
-    passed: code === 0 ? 1 : 0,
-    failed: code === 0 ? 0 : 1,
-    skipped: 0,
-  }))
+/** Runs `npm run check` in the time that the tests leave. The source is built, so its halves are independent. */
+function check() {
+  const halves = ['check:types', 'check:files'].map(async (name) => {
+    const code = await run('nice', ['npm', 'run', '--silent', name])
+    return { name, passed: code === 0 ? 1 : 0, failed: code === 0 ? 0 : 1, skipped: 0 }
+  })
+  return Promise.all(halves)
 }
 
 try {
