@@ -1,4 +1,5 @@
-// `npm run campaign`: runs in full the tests that CI only samples. Resumes an interrupted campaign.
+// `npm run campaign`: runs one round of the tests that CI leaves out or only samples. Resumes an interrupted round.
+import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
@@ -9,123 +10,122 @@ import { keepFilesInMemory } from '../memory.mjs'
 import { provideForCampaign } from '../provide.mjs'
 import { testFiles, tierOf } from '../tiers.mjs'
 import { otherNode } from '../versions.mjs'
+import { campaignParts, isMatrix, onOtherNode, recordTimes } from './parts.mjs'
+import { atOnce, roundOf } from './rounds.mjs'
 
-const help = `npm run campaign -- [--minutes N] [--seed S] [--only PATTERN]
+const help = `npm run campaign -- [--seed S] [--minutes N] [--only PATTERN] [--list] [--record]
 
-Runs in full the tests that CI only samples: worker kills at every step of every runbook, all faults, all etcd
-versions with their upgrades and downgrades, and all service managers. This takes hours. Results are saved in
-.quorate/campaign.json. An interrupted campaign resumes from there, and a completed one starts over.
+Runs the tests that CI leaves out or only samples, for about 150 minutes. The seed selects a share of each matrix and
+of the other test files. The seeds of one cycle of rounds cover all cases, and the first line counts them. Results are saved in
+.quorate/campaign.json. An interrupted campaign resumes from there, and a completed one is followed by the next seed.
 
+  --seed S        seed for the selection and for all random choices
   --minutes N     do not start new test files after N minutes
-  --seed S        seed for all random choices (default: the interrupted campaign's seed, or a new one)
-  --only PATTERN  run only test files whose path matches this regular expression, including finished ones
+  --only PATTERN  run all cases of the test files whose path matches this regular expression
+  --list          print the seed's test files, and run nothing
+  --record        save the measured times in test/campaign/seconds.json, which determines the selection
 
-The 300 generated clusters run in parts, such as --only 'odd.*#26-50'. With --only campaign/odd, QUORATE_ODD selects
-cases by number or by entry: QUORATE_ODD='7 20-30 mount-point,host-off,replace'.
+With --only campaign/odd, QUORATE_ODD selects cases by number or by entry: QUORATE_ODD='7 20-30 mount-point,replace'.
 `
 
-/** Two test files run concurrently on two CPUs, because they spend half of their time waiting. */
-const atOnce = 2
-/** The part that runs all unit tests on a second version of Node. */
-const onOtherNode = 'unit-tests-on-other-node'
 const reporters = ['--reporters=default', '--reporters=./test/campaign/reporter.cjs']
 const kept = join(root, '.quorate/campaign.json')
 const say = (line) => process.stderr.write(`${line}\n`)
 
 async function main(options) {
-  const parts = [...partsOf(), onOtherNode]
-  const known = read()
-  const seed = options.seed ?? known.seed ?? Date.now() % 1_000_000
-  const over = known.seed !== seed || parts.every((part) => known.done[part] !== undefined)
-  const campaign = { seed, done: over ? {} : known.done }
-  const chosen = parts.filter((part) =>
-    options.only === undefined ? campaign.done[part] === undefined : options.only.test(part),
-  )
-  if (chosen.length === 0)
-    throw new Error(`No part matches ${options.only}. Available parts:\n${parts.join('\n')}`)
-
+  const campaign = options.only ? selection(options) : resumed(options.seed)
+  const { seed, share, paths, done } = campaign
+  say(`Seed ${seed}: ${campaign.title}.`)
+  if (options.list) return (console.log(paths.join('\n')), 0)
   keepFilesInMemory(say)
   await makeReady(root, say)
   const environment = {
     ...(await provideForCampaign(say)),
     QUORATE_CAMPAIGN: '1',
-    QUORATE_SEED: String(seed),
+    QUORATE_SHARE: share.join('/'),
   }
   const { cacheDirectory } = await import('../../dist/lab/programs/binaries.js')
-  const beganMs = Date.now()
+  const commit = spawnSync('git', ['describe', '--always', '--dirty'], { cwd: root, encoding: 'utf8' })
+  const [beganMs, earlierMinutes] = [Date.now(), campaign.minutes]
   const minutes = () => (Date.now() - beganMs) / 60_000
-  say(`Seed ${seed}: ${chosen.length} of ${parts.length} parts to run.`)
-  const waiting = [...chosen]
-  let begun = 0
+  const waiting = paths.filter((path) => done[path] === undefined)
   const work = async (worker) => {
     while (waiting.length > 0 && minutes() < options.minutes) {
-      const part = waiting.shift()
-      say(`[${++begun}/${chosen.length}, ${minutes().toFixed(0)} min] ${part} …`)
-      const [path, cases] = part.split('#')
-      const files = part === onOtherNode ? testFiles().filter((file) => tierOf(file) === 'unit') : [path]
-      const { suites, ...counted } = await jest(
+      const path = waiting.shift()
+      say(`[${paths.length - waiting.length}/${paths.length}, ${minutes().toFixed(0)} min] ${path} …`)
+      const files = path === onOtherNode ? testFiles().filter((file) => tierOf(file) === 'unit') : [path]
+      const partBeganMs = Date.now()
+      const { suites: _suites, ...counted } = await jest(
         `campaign-${worker}`,
         [...reporters, '--runTestsByPath', ...files],
         {
           say,
-          ...(part === onOtherNode && { node: otherNode(cacheDirectory()).program }),
-          environment: { ...environment, ...(cases && { QUORATE_ODD: cases }) },
+          environment: { ...environment, QUORATE_SEED: String(seedFor(campaign, path)) },
+          ...(path === onOtherNode && { node: otherNode(cacheDirectory()).program }),
         },
       )
-      campaign.done[part] = { ...total([counted]), seconds: Math.round(suites[0]?.seconds ?? 0) }
-      // A rerun with a different seed must not overwrite the results of the interrupted campaign.
-      if (options.only === undefined || known.seed === undefined || known.seed === seed) write(campaign)
+      const seconds = Math.round((Date.now() - partBeganMs) / 1000)
+      done[path] = { ...total([counted]), seconds, commit: commit.stdout?.trim() || 'an unknown commit' }
+      campaign.minutes = earlierMinutes + minutes()
+      if (!options.only) write(campaign)
     }
   }
   await Promise.all(Array.from({ length: atOnce }, (_, worker) => work(worker)))
-  return report(campaign, parts, options.only === undefined ? parts : chosen)
+  if (options.record) record(campaign)
+  return report(campaign)
 }
 
-/** Returns the test files in test/campaign, plus any others that sample, make random choices or check more here. */
-function partsOf() {
-  return testFiles()
-    .filter(
-      (path) =>
-        tierOf(path) === 'campaign' ||
-        /from '\S*\/(breadth|properties|undisturbed)\.ts'/.test(readFileSync(join(root, path), 'utf8')),
-    )
-    .toSorted(
-      (left, right) => right.includes('campaign') - left.includes('campaign') || (left < right ? -1 : 1),
-    )
-    .flatMap((path) => (path in generated && !process.env.QUORATE_ODD ? partsOfFile(path) : [path]))
+/** The rounds of one cycle draw the same matrix, so that their shares add up to all of it. */
+const seedFor = ({ seed, share: [, count] }, path) => (isMatrix(path) ? Math.floor(seed / count) : seed)
+
+const isFinished = ({ paths = [], done }) => paths.every((path) => done[path] !== undefined)
+
+/** Returns the saved campaign if it is unfinished, or else a new one. Its list of files stays as it began. */
+function resumed(given) {
+  const known = read()
+  if (known && !isFinished(known) && (given ?? known.seed) === known.seed) return known
+  const seed = given ?? (known ? known.seed + 1 : Date.now() % 1_000_000)
+  const { index, count, paths, minutes } = roundOf(seed, campaignParts())
+  const title = `round ${index + 1} of ${count}, ${paths.length} parts, about ${minutes} min`
+  return { seed, share: [index, count], title, paths, done: {}, minutes: 0 }
 }
 
-/** The generated cases take hours, so they are split into parts. The numbers are `campaignSize` and `sequenceCount`. */
-const generated = { 'test/campaign/odd.test.ts': 300, 'test/campaign/sequences.test.ts': 100 }
-const casesPerPart = 25
+function selection({ only, seed = read()?.seed ?? 1 }) {
+  const all = campaignParts().map(({ path }) => path)
+  const paths = all.filter((path) => only.test(path))
+  if (paths.length === 0) throw new Error(`No part matches ${only}. Available parts:\n${all.join('\n')}`)
+  return { seed, share: [0, 1], title: `${paths.length} of ${all.length} parts`, paths, done: {}, minutes: 0 }
+}
 
-const partsOfFile = (path) =>
-  Array.from(
-    { length: generated[path] / casesPerPart },
-    (_, at) => `${path}#${at * casesPerPart + 1}-${(at + 1) * casesPerPart}`,
+function record({ done, share: [, count] }) {
+  const passed = Object.entries(done).filter(([, { failed, skipped }]) => failed + skipped === 0)
+  recordTimes(
+    Object.fromEntries(passed.map(([path, { seconds }]) => [path, seconds * (isMatrix(path) ? count : 1)])),
   )
+}
 
-function report({ seed, done }, parts, shown) {
-  const rows = shown.map((part) => ({ part, ...done[part] }))
-  const width = Math.max(...shown.map(({ length }) => length))
-  for (const row of rows)
+function report({ seed, share, title, paths, done, minutes }) {
+  const rows = Object.entries(done).map(([path, row]) => ({ path, ...row }))
+  const commits = [...new Set(rows.map(({ commit }) => commit))].join(', ')
+  console.log(
+    `Seed ${seed} (${title}): ${rows.length} parts ran in ${Math.round(minutes)} min on ${commits}.`,
+  )
+  for (const row of rows.filter(({ failed, skipped }) => failed + skipped > 0))
     console.log(
-      `${row.part.padEnd(width)}  ${row.passed === undefined ? 'not yet' : `${tallyText(row)}, ${row.seconds} s`}`,
+      `${row.path}: ${tallyText(row)}. To rerun: npm run campaign -- --seed ${seedFor({ seed, share }, row.path)} --only ${row.path}`,
     )
-  const wrong = rows.filter(({ failed }) => failed > 0)
-  for (const { part } of wrong)
-    console.log(`To rerun: npm run campaign -- --seed ${seed} --only ${part.replaceAll('.', '\\.')}`)
-  const left = parts.filter((part) => done[part] === undefined).length
-  if (left > 0) console.log(`${left} parts remain. To continue: npm run campaign`)
-  console.log(tallyText(total(rows.filter(({ passed }) => passed !== undefined))))
-  return wrong.length === 0 ? 0 : 1
+  const left = paths.length - rows.length
+  if (left > 0) console.log(`${left} parts remain.${share[1] > 1 ? ' To continue: npm run campaign' : ''}`)
+  const tally = total(rows)
+  console.log(tallyText(tally))
+  return tally.failed === 0 ? 0 : 1
 }
 
 function read() {
   try {
     return JSON.parse(readFileSync(kept, 'utf8'))
   } catch {
-    return { done: {} }
+    return undefined
   }
 }
 
@@ -135,13 +135,16 @@ function write(campaign) {
 }
 
 function optionsOf(args) {
+  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }]
   const { values } = parseArgs({
     args,
     options: {
-      minutes: { type: 'string' },
-      seed: { type: 'string' },
-      only: { type: 'string' },
-      help: { type: 'boolean', short: 'h' },
+      minutes: text,
+      seed: text,
+      only: text,
+      list: flag,
+      record: flag,
+      help: { ...flag, short: 'h' },
     },
   })
   const number = (name) => {
@@ -150,7 +153,7 @@ function optionsOf(args) {
     throw new Error(`--${name} must be a whole number, not "${values[name]}".`)
   }
   return {
-    help: values.help === true,
+    ...values,
     minutes: number('minutes') ?? Infinity,
     seed: number('seed'),
     only: values.only === undefined ? undefined : new RegExp(values.only),

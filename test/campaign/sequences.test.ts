@@ -5,9 +5,9 @@ import { describeOnHosts } from '../hosts/world.ts'
 import { Operator } from '../odd/operator.ts'
 import { selectSequences, sequenceCount } from '../odd/sequences/draw.ts'
 import { playSequence } from '../odd/sequences/play.ts'
-import { seed } from '../support/breadth.ts'
+import { seed, shareOf } from '../support/breadth.ts'
 
-const { QUORATE_ODD: selection = `1-${sequenceCount}`, QUORATE_ODD_LOG: log } = process.env
+const { QUORATE_ODD: selection = shareOf(sequenceCount), QUORATE_ODD_LOG: log } = process.env
 
 describeOnHosts('sequences of faults and manual repairs', () => {
   let operator: Operator

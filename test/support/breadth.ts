@@ -15,3 +15,14 @@ const nothing = (): void => undefined
 /** Registers a test that only the campaign runs. */
 export const campaignTest: ((...args: Parameters<typeof test>) => void) & Pick<typeof test, 'each'> =
   inCampaign ? test : Object.assign(() => undefined, { each: () => nothing })
+
+const [share = 0, shares = 1] = process.env['QUORATE_SHARE']?.split('/').map(Number) ?? []
+
+/** True if this round of the campaign runs the case with this number, from a matrix that is too large for one round. */
+export const isInShare = (number: number): boolean => number % shares === share
+
+/** Returns this round's numbers from 1 to `count`, separated by spaces. */
+export const shareOf = (count: number): string =>
+  Array.from({ length: count }, (_, at) => at + 1)
+    .filter(isInShare)
+    .join(' ')

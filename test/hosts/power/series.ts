@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { startWriter } from '../../../lab/writer.ts'
 import { describeEnd } from '../../../workflows/interpreter/run-end.ts'
-import { seed } from '../../support/breadth.ts'
+import { isInShare, seed } from '../../support/breadth.ts'
 import { untilSound } from '../../support/membership.ts'
 import { moreWrites } from '../../support/recovery.ts'
 import { type Inputs, verified } from '../../support/world.ts'
@@ -46,7 +46,7 @@ const MAX_MISSES = 6
 
 /**
  * Records a clean run, then repeats it on new hosts with a power cut at each change, and once with all hosts cut.
- * Returns a line for each cut that failed. CONTRIBUTING.md describes the variables.
+ * Returns a line for each cut that failed. docs/development/tests.md describes the variables.
  */
 async function runSeries(procedure: Procedure): Promise<readonly string[]> {
   const clean = await play(procedure, [])
@@ -117,7 +117,7 @@ function describeCut({ change, hosts, during, isLong }: Cut): string {
 
 function isSelected(number: number): boolean {
   const ranges = process.env['QUORATE_CUTS']?.split(/\s+/).map((range) => range.split('-').map(Number))
-  return ranges?.some(([from = 0, to = from]) => from <= number && number <= to) ?? true
+  return ranges?.some(([from = 0, to = from]) => from <= number && number <= to) ?? isInShare(number)
 }
 
 /** Runs a procedure on new hosts while a client writes, with the first of the cuts that it reaches. */
