@@ -108,7 +108,7 @@ async function install(root, say) {
   say('Installing dependencies (first run only, about a minute) …')
   const startedMs = Date.now()
   const quietly = ['--no-audit', '--no-fund', '--loglevel=error']
-  // No dependency needs its install script. See CONTRIBUTING.md.
+  // No dependency needs its install script. See docs/development/dependencies.md.
   await run('npm', ['ci', '--include=dev', '--ignore-scripts', ...quietly], {
     root,
     failure: 'Could not install dependencies',

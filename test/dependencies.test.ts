@@ -68,8 +68,8 @@ describe('dependencies', () => {
     expect(Object.entries(all).filter(([, version]) => !/^\d+\.\d+\.\d+$/.test(version))).toEqual([])
   })
 
-  test('CONTRIBUTING.md names all dependencies', () => {
-    const reasons = readFileSync(resolve(root, 'CONTRIBUTING.md'), 'utf8')
+  test('the docs name all dependencies', () => {
+    const reasons = readFileSync(resolve(root, 'docs/development/dependencies.md'), 'utf8')
     const family = (name: string): string => name.replace(/^@temporalio\/(?!testing).*/, '@temporalio/worker')
     expect(Object.keys(all).filter((name) => !reasons.includes(`\`${family(name)}\``))).toEqual([])
   })

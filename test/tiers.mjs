@@ -1,4 +1,4 @@
-// The path of a test file determines which command runs it. See the table in CONTRIBUTING.md.
+// The path of a test file determines which command runs it. See the table in docs/development/tests.md.
 import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
