@@ -16,6 +16,7 @@ const esmOnly = [
   'openid-client',
   'oauth4webapi',
   'jose',
+  'entities',
 ]
 
 const product = SOURCES.filter((directory) => directory !== 'lab' && directory !== 'bench')

@@ -29,6 +29,9 @@ const inCommand = [
 /** They stay in node_modules. All other packages are bundled. */
 const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
+/** Most commands need these modules of a few lines, and each would become a file of its own. */
+const withMain = ['dsl/util/cached.js', 'dsl/program/action-spec.js', 'dsl/program/program.js']
+
 const commandParts = {
   name: 'command-parts',
   setup({ onLoad, onResolve }) {
@@ -39,7 +42,8 @@ const commandParts = {
       const text = readFileSync(path, 'utf8').replace("import { z } from 'zod'", "import * as z from 'zod'")
       // esbuild puts modules into one file if the same parts of the command need them. Here every part needs `main`, so
       // all that `--help` loads is in one file.
-      return { contents: `${text}\nimport ${JSON.stringify(main)}` }
+      const added = path === main ? withMain.map((module) => join(dist, module)) : [main]
+      return { contents: [text, ...added.map((module) => `import ${JSON.stringify(module)}`)].join('\n') }
     })
   },
 }
