@@ -1,6 +1,8 @@
+import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import { unzipSync } from 'fflate'
+import { extract } from 'tar-stream'
 
 /** File contents, keyed by base name. */
 export type ExtractedFiles = ReadonlyMap<string, Uint8Array>
@@ -11,7 +13,9 @@ export type ExtractedFiles = ReadonlyMap<string, Uint8Array>
  * is corrupted.
  */
 export async function extractFiles(archive: Uint8Array, wanted: readonly string[]): Promise<ExtractedFiles> {
-  const files = isZip(archive) ? filesInZip(archive, wanted) : filesInTar(await gunzipped(archive), wanted)
+  const files = isZip(archive)
+    ? filesInZip(archive, wanted)
+    : await filesInTar(await gunzipped(archive), wanted)
   const missing = wanted.filter((name) => !files.has(name))
   if (missing.length > 0) throw new Error(`the archive does not contain ${missing.join(' or ')}`)
   return files
@@ -28,30 +32,20 @@ function filesInZip(archive: Uint8Array, wanted: readonly string[]): ExtractedFi
 
 const gunzipped = promisify<Uint8Array, Buffer>(gunzip)
 
-/** Reads POSIX ustar: each 512-byte header has the name at offset 0, the octal size at 124 and the type at 156. */
-function filesInTar(tar: Uint8Array, wanted: readonly string[]): ExtractedFiles {
+async function filesInTar(tar: Uint8Array, wanted: readonly string[]): Promise<ExtractedFiles> {
   const files = new Map<string, Uint8Array>()
-  let offset = 0
-  while (offset + BLOCK_BYTES <= tar.length && tar[offset] !== 0) {
-    const name = baseName(text(tar, offset, 100))
-    const sizeBytes = Number.parseInt(text(tar, offset + 124, 12).trim(), 8)
-    const start = offset + BLOCK_BYTES
-    if (!(sizeBytes >= 0) || start + sizeBytes > tar.length)
-      throw new Error('the archive is truncated or corrupted')
-    // The type of a regular file is "0" or NUL.
-    const isFile = tar[offset + 156] === 0x30 || tar[offset + 156] === 0
-    if (isFile && wanted.includes(name)) files.set(name, tar.subarray(start, start + sizeBytes))
-    offset = start + Math.ceil(sizeBytes / BLOCK_BYTES) * BLOCK_BYTES
+  const entries = extract()
+  entries.end(tar)
+  try {
+    for await (const entry of entries) {
+      const name = baseName(entry.header.name)
+      if (entry.header.type === 'file' && wanted.includes(name)) files.set(name, await buffer(entry))
+      else entry.resume()
+    }
+  } catch (cause) {
+    throw new Error('the archive is truncated or corrupted', { cause })
   }
   return files
-}
-
-const BLOCK_BYTES = 512
-
-function text(bytes: Uint8Array, offset: number, lengthBytes: number): string {
-  const field = bytes.subarray(offset, offset + lengthBytes)
-  const end = field.indexOf(0)
-  return new TextDecoder().decode(end === -1 ? field : field.subarray(0, end))
 }
 
 function baseName(name: string): string {

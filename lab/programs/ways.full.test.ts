@@ -3,9 +3,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { zipSync } from 'fflate'
+import { pack } from 'tar-stream'
 import { createDownloader } from './download.ts'
 import { goToolchainMethod } from './go-build.ts'
 import {
@@ -54,11 +56,11 @@ afterEach(async () => {
 test.each([
   [
     'a tar.gz',
-    gzipSync(tar({ 'tool-v1/README.md': 'read me', 'tool-v1/tool': new TextDecoder().decode(PROGRAM) })),
+    tar({ 'tool-v1/README.md': 'read me', 'tool-v1/tool': new TextDecoder().decode(PROGRAM) }).then(gzipSync),
   ],
   ['a zip', zipSync({ 'tool-v1/README.md': PROGRAM, 'tool-v1/tool': PROGRAM })],
 ])('a release that is %s is checked and unpacked, executable', async (_kind, archive) => {
-  await release(archive).install(directory, () => undefined)
+  await release(await archive).install(directory, () => undefined)
   expect(readdirSync(directory)).toEqual(['tool'])
   expect(readFileSync(join(directory, 'tool'))).toEqual(Buffer.from(PROGRAM))
   expect(statSync(join(directory, 'tool')).mode & 0o777).toBe(0o755)
@@ -78,7 +80,7 @@ test('refuses an archive that is incomplete or does not contain the program', as
   await expect(release(zipSync({ other: PROGRAM })).install(directory, () => undefined)).rejects.toThrow(
     'the archive does not contain tool',
   )
-  const cutOff = gzipSync(tar({ tool: 'x'.repeat(2000) }).subarray(0, 1024))
+  const cutOff = gzipSync((await tar({ tool: 'x'.repeat(2000) })).subarray(0, 1024))
   await expect(release(cutOff).install(directory, () => undefined)).rejects.toThrow('truncated or corrupted')
 })
 
@@ -213,14 +215,9 @@ function sha256(bytes: Uint8Array): string {
 }
 
 /** Builds a tar archive: each file's header and content in 512-byte blocks, then two empty blocks. */
-function tar(files: Readonly<Record<string, string>>): Buffer {
-  const blocks = Object.entries(files).map(([name, content]) => {
-    const header = Buffer.alloc(512)
-    header.write(name, 0)
-    header.write(content.length.toString(8).padStart(11, '0'), 124)
-    header.write('0', 156)
-    const padding = Buffer.alloc((512 - (content.length % 512)) % 512)
-    return Buffer.concat([header, Buffer.from(content), padding])
-  })
-  return Buffer.concat([...blocks, Buffer.alloc(1024)])
+function tar(files: Readonly<Record<string, string>>): Promise<Buffer> {
+  const archive = pack()
+  for (const [name, content] of Object.entries(files)) archive.entry({ name }, content)
+  archive.finalize()
+  return buffer(archive)
 }
