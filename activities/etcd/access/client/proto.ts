@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module'
 import { fromJSON, loadSync, type PackageDefinition } from '@grpc/proto-loader'
+import protobuf from 'protobufjs/minimal.js'
 
 /** A gRPC method: its path (`/etcdserverpb.Cluster/MemberList`), and the codecs of its request and response. */
 export interface EtcdMethod {
@@ -56,25 +57,15 @@ const fieldsInPart = 2000
 
 /**
  * Decodes a message lazily, because a million events would block the worker for seconds. Any sequence of a message's
- * fields is itself a valid message. Watch responses use only the wire types VARINT and LEN:
- * https://protobuf.dev/programming-guides/encoding/.
+ * fields is itself a valid message: https://protobuf.dev/programming-guides/encoding/.
  */
 function* decodeInParts({ responseDeserialize }: EtcdMethod, bytes: Buffer): Generator<object> {
-  let at = 0
-  const readVarint = (): number => {
-    for (let [value, scale] = [0, 1]; ; scale *= 128) {
-      const byte = bytes.readUInt8(at++)
-      value += (byte & 127) * scale
-      if (byte < 128) return value
-    }
-  }
-  while (at < bytes.length) {
-    const start = at
-    for (let fields = 0; fields < fieldsInPart && at < bytes.length; fields++) {
-      const [tag, length] = [readVarint(), readVarint()]
-      if (tag % 8 === 2) at += length
-    }
-    yield responseDeserialize(bytes.subarray(start, at))
+  const reader = protobuf.Reader.create(bytes)
+  while (reader.pos < reader.len) {
+    const start = reader.pos
+    for (let fields = 0; fields < fieldsInPart && reader.pos < reader.len; fields++)
+      reader.skipType(reader.uint32() & 7)
+    yield responseDeserialize(bytes.subarray(start, reader.pos))
   }
 }
 

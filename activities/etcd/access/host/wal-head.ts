@@ -1,3 +1,5 @@
+import protobuf from 'protobufjs/minimal.js'
+
 /** The IDs of the member and the cluster that a data directory belongs to, in lower-case hex. */
 export interface Identity {
   readonly memberId: string
@@ -60,29 +62,29 @@ export function walRecord(frame: Buffer) {
   }
 }
 
-/** Returns the varint and bytes fields of a protobuf message by number. Stops at a field of another type. */
+/**
+ * Returns the varint and bytes fields of a protobuf message by number. Stops at a field of another type, or at a
+ * damaged varint. A field whose length exceeds the message is kept, so that its record fails the checksum instead of
+ * looking like the end of the log.
+ */
 export function protobufFields(message: Buffer): ReadonlyMap<number, bigint | Buffer> {
   const fields = new Map<number, bigint | Buffer>()
-  let rest = message
-  while (rest.length > 0) {
-    const tag = varint(rest)
-    const value = tag && varint(rest.subarray(tag.size))
-    if (!tag || !value) break
-    const [number, kind] = [Number(tag.value >> 3n), Number(tag.value & 7n)]
-    const start = tag.size + value.size
-    if (kind === 0) fields.set(number, value.value)
-    else if (kind === 2) fields.set(number, rest.subarray(start, start + Number(value.value)))
-    else break
-    rest = rest.subarray(kind === 2 ? start + Number(value.value) : start)
+  const reader = protobuf.Reader.create(message)
+  try {
+    while (reader.pos < reader.len) {
+      const tag = reader.uint32()
+      const [number, wireType] = [tag >>> 3, tag & 7]
+      if (wireType === 0) {
+        const { high, low } = reader.uint64()
+        fields.set(number, (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0))
+      } else if (wireType === 2) {
+        const length = reader.uint32()
+        fields.set(number, message.subarray(reader.pos, reader.pos + length))
+        reader.pos += length
+      } else break
+    }
+  } catch {
+    // The fields before the damage are valid.
   }
   return fields
-}
-
-function varint(bytes: Buffer): { readonly value: bigint; readonly size: number } | undefined {
-  let value = 0n
-  for (const [index, byte] of bytes.subarray(0, 10).entries()) {
-    value |= BigInt(byte & 0x7f) << BigInt(7 * index)
-    if (byte < 0x80) return { value: BigInt.asUintN(64, value), size: index + 1 }
-  }
-  return undefined
 }
