@@ -1,11 +1,10 @@
-// A host may see different DNS records than the worker does, and no SRV lookup tool is installed on every host. So
-// `node:dns` queries the host's name servers over a TCP connection opened from the host. All name servers must support
-// TCP (RFC 7766).
-import { createSocket, type Socket } from 'node:dgram'
-import { NODATA, NOTFOUND, Resolver, TIMEOUT } from 'node:dns/promises'
-import { once } from 'node:events'
+// A host may see different DNS records than the worker does, and no SRV lookup tool is installed on every host. So the
+// worker queries the host's name servers over a TCP connection opened from the host. All name servers must support TCP
+// (RFC 7766).
+import { on } from 'node:events'
 import type { Duplex } from 'node:stream'
-import { messageOf, errorCodeOf } from '../../../dsl/util/text.ts'
+import { type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet'
+import { messageOf } from '../../../dsl/util/text.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
 import { connectFrom } from '../ssh/streams.ts'
 import type { Port } from './ports.ts'
@@ -52,42 +51,34 @@ const timeoutMs = 5000
  * Queries a name server over a stream, then closes the stream. Returns the reason as a string if there is no response.
  */
 async function resolveOver(stream: Duplex, name: string): Promise<SrvAnswer | string> {
-  const socket = createSocket('udp4').on('error', () => {})
+  const signal = AbortSignal.timeout(timeoutMs)
   try {
-    await once(socket.bind(0, '127.0.0.1'), 'listening')
-    forwardOneQuery(socket, stream)
-    const resolver = new Resolver({ timeout: timeoutMs, tries: 1 })
-    resolver.setServers([`127.0.0.1:${socket.address().port}`])
-    const found = await resolver.resolveSrv(name)
-    const records = found.map(({ name: target, port }) => ({ target: target.toLowerCase(), port }))
-    return records.length === 0 ? { kind: 'none' } : { kind: 'records', records }
+    stream.on('error', () => {})
+    stream.write(
+      streamEncode({ type: 'query', flags: RECURSION_DESIRED, questions: [{ type: 'SRV', name }] }),
+    )
+    let received = Buffer.alloc(0)
+    for await (const [chunk] of on(stream, 'data', { signal, close: ['end', 'close'] })) {
+      received = Buffer.concat([received, chunk])
+      const response = streamDecode(received)
+      if (response) return answerIn(response)
+    }
+    return 'closed the connection'
   } catch (error) {
-    const code = errorCodeOf(error)
-    if (code === NOTFOUND || code === NODATA) return { kind: 'none' }
-    return code === TIMEOUT ? 'timed out' : { kind: 'failed', why: messageOf(error) }
+    return signal.aborted ? 'timed out' : messageOf(error)
   } finally {
     // An SSH channel closes only after its output has been read.
-    stream.removeAllListeners('data').resume().destroy()
-    socket.close()
+    stream.resume().destroy()
   }
 }
 
-/**
- * Forwards the first datagram to a stream and relays the response, because `node:dns` only sends datagrams. Over TCP,
- * each message has a two-byte length prefix. Source: RFC 1035, section 4.2.2.
- */
-function forwardOneQuery(socket: Socket, stream: Duplex): void {
-  stream.on('error', () => {})
-  socket.once('message', (query, sender) => {
-    const length = Buffer.alloc(2)
-    length.writeUInt16BE(query.length)
-    stream.write(Buffer.concat([length, query]))
-    let received = Buffer.alloc(0)
-    stream.on('data', (chunk: Buffer) => {
-      received = Buffer.concat([received, chunk])
-      if (received.length < 2 || received.length < 2 + received.readUInt16BE()) return
-      stream.removeAllListeners('data')
-      socket.send(received.subarray(2), sender.port, sender.address)
-    })
-  })
+/** Only NXDOMAIN, or NOERROR without records, says that there are none. Source: RFC 2308, section 2. */
+function answerIn({ type, rcode, answers = [] }: Packet & { readonly rcode?: string }): SrvAnswer {
+  if (type !== 'response') return { kind: 'failed', why: 'the name server sent no valid response' }
+  if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN')
+    return { kind: 'failed', why: `the name server returned ${rcode}` }
+  const records = answers
+    .filter((answer) => answer.type === 'SRV')
+    .map(({ data }) => ({ target: data.target.toLowerCase().replace(/\.$/, ''), port: data.port }))
+  return records.length === 0 ? { kind: 'none' } : { kind: 'records', records }
 }
