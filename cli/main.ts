@@ -26,7 +26,7 @@ export async function main(argv: readonly string[]): Promise<number> {
     }
     applySettings(environment, command.name, flags)
     if (namesProxy(environment))
-      (await import('../activities/common/http/fetch-proxy.ts')).useProxies(environment)
+      (await import('../activities/common/http/dispatcher.ts')).useProxies(environment)
     return await command.run({ positionals, flags, terminal, environment })
   } catch (error) {
     const { text, code } = explainError(error, environment)

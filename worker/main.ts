@@ -2,7 +2,7 @@ import { once, setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { InputError } from '../activities/common/failure.ts'
-import { useProxies } from '../activities/common/http/fetch-proxy.ts'
+import { useProxies } from '../activities/common/http/dispatcher.ts'
 import { namesProxy } from '../dsl/util/proxy.ts'
 import { StoreError } from '../audit/record/store.ts'
 import {

@@ -20,7 +20,8 @@ beforeAll(async () => {
     request.on('end', () => {
       const { method, url = '', headers } = request
       seen.push({ method, url, headers, body })
-      if (url === '/hang-up') return void request.socket.destroy()
+      if (url.endsWith('/never')) return void server.emit('waiting')
+      if (url.endsWith('/hang-up')) return void request.socket.destroy()
       if (url === '/moved') return void response.writeHead(302, { location: `${base(other)}/there` }).end()
       if (url === '/see') return void response.writeHead(303, { location: '/result' }).end()
       if (url === '/away') return void response.writeHead(307, { location: 'http://localhost:1/' }).end()
@@ -29,6 +30,7 @@ beforeAll(async () => {
       response.writeHead(Number(/\d{3}/.exec(url)?.[0] ?? 200)).end(JSON.stringify({ got: body, n: 1 }))
     })
   })
+  server.on('connect', (_request, socket) => socket.end('HTTP/1.1 403 Forbidden\r\n\r\n'))
   other = createServer((request, response) => response.end(JSON.stringify(request.headers)))
   for (const each of [server, other]) await new Promise<void>((done) => each.listen(0, '127.0.0.1', done))
 })
@@ -180,6 +182,36 @@ test('a proxy gets its login and the whole URL, if the name is allowed', async (
   await expect(createHttp(allowedAddresses('10.0.0.0/8'), settings)(asked, signal)).rejects.toThrow(
     'QUORATE_HTTP',
   )
+})
+
+test.each<[name: string, url: string, error: string, message: RegExp]>([
+  ['refuses the tunnel', 'https://far.invalid/', 'ActionError', /403.*Nothing was sent/],
+  ['drops the connection', 'http://far.invalid/hang-up', 'UnknownOutcomeError', /may have received/],
+  ['wants a login', 'http://far.invalid/407', 'ActionError', /407.*Nothing was sent/],
+])('reports a change whose proxy %s', async (_name, url, name, message) => {
+  const proxied = createHttp(allowedAddresses(undefined), { HTTP_PROXY: base(), HTTPS_PROXY: base() })
+  await expect(proxied({ method: 'POST', url, headers: {}, reads: false }, signal)).rejects.toMatchObject({
+    name,
+    message: expect.stringMatching(message),
+  })
+})
+
+test.each([false, true])('cancelling ends a request that waits (proxy: %s)', async (proxied) => {
+  const stop = new AbortController()
+  server.once('waiting', () => stop.abort())
+  const send = createHttp(allowedAddresses('127.0.0.1 far.invalid'), { HTTP_PROXY: base() })
+  const url = `${proxied ? 'http://far.invalid' : base()}/never`
+  await expect(send({ method: 'GET', url, headers: {}, reads: true }, stop.signal)).rejects.toMatchObject({
+    name: 'AbortError',
+  })
+})
+
+test('the login of a URL is sent, and a header replaces the default in any letter case', async () => {
+  await read('', { url: base().replace('//', '//ada:p%40ss@'), headers: { 'User-Agent': 'mine' } })
+  expect(seen.at(-1)?.headers).toMatchObject({
+    authorization: `Basic ${btoa('ada:p@ss')}`,
+    'user-agent': 'mine',
+  })
 })
 
 test('a status can be expected', async () => {

@@ -1,14 +1,13 @@
 import type { LookupAddress } from 'node:dns'
 import { lookup } from 'node:dns/promises'
-import { request as plain, type IncomingMessage } from 'node:http'
-import { request as secure } from 'node:https'
 import { isIP, type LookupFunction } from 'node:net'
+import type { Dispatcher } from 'undici'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../failure.ts'
 import { withoutBrackets } from '../../../dsl/util/address.ts'
 import { proxyFor } from '../../../dsl/util/proxy.ts'
 import { authorityHint, errorCodeOf, messageOf } from '../../../dsl/util/text.ts'
 import type { Allowed } from './allowed.ts'
-import { proxyUrl, requestThrough } from './proxy.ts'
+import { basicLogin, proxyUrl } from './proxy.ts'
 
 export interface HttpRequest {
   readonly method: string
@@ -42,8 +41,8 @@ export function createHttp(allowed: Allowed, environment = process.env): SendHtt
     let request = asked
     for (let redirects = 0; ; redirects++) {
       const proxy = proxyFor(urlOf(request.url), environment)
-      const way = { allowed, proxy: proxy === undefined ? undefined : proxyUrl(proxy) }
-      const { answer, location } = await sendOnce(request, way, signal)
+      const route = { allowed, environment, proxy: proxy === undefined ? undefined : proxyUrl(proxy) }
+      const { answer, location } = await sendOnce(request, route, signal)
       if (location === undefined || !asked.reads) return answer
       if (redirects === mostRedirects)
         throw new ActionError(`${asked.url} redirects more than ${mostRedirects} times.`)
@@ -66,8 +65,9 @@ function redirected(request: HttpRequest, status: number, location: string): Htt
   )
 }
 
-interface Way {
+interface Route {
   readonly allowed: Allowed
+  readonly environment: NodeJS.ProcessEnv
   readonly proxy: URL | undefined
 }
 
@@ -76,9 +76,9 @@ interface Sent {
   readonly location?: string
 }
 
-async function sendOnce(asked: HttpRequest, way: Way, signal: AbortSignal): Promise<Sent> {
+async function sendOnce(asked: HttpRequest, route: Route, signal: AbortSignal): Promise<Sent> {
   const url = urlOf(asked.url)
-  const addresses = await allowedAddressesOf(url, way)
+  const addresses = await allowedAddressesOf(url, route)
   if (asked.unsent) return { answer: { status: 0, body: '' } }
   // Connect to the addresses that were checked. The name must not be resolved again.
   const resolved: LookupFunction = (_name, { all }, done) => {
@@ -86,31 +86,38 @@ async function sendOnce(asked: HttpRequest, way: Way, signal: AbortSignal): Prom
     if (all === true) done(null, [...addresses])
     else done(null, address, family)
   }
-  const { method, headers, body = '' } = asked
-  const length = body === '' ? {} : { 'content-length': Buffer.byteLength(body) }
-  const open = url.protocol === 'https:' ? secure : plain
+  const { method, body = '' } = asked
+  const login = basicLogin(url)
+  const given = Object.entries(asked.headers).map(([name, value]) => [name.toLowerCase(), value] as const)
+  const headers = {
+    'user-agent': 'quorate',
+    ...(login && { authorization: login }),
+    ...Object.fromEntries(given),
+  }
   let connected = false
+  const { createDispatcher } = await import('./dispatcher.ts')
+  const dispatcher = createDispatcher(route.environment, {
+    signal,
+    // The step's timeout applies.
+    silentMs: 0,
+    lookup: resolved,
+    onConnect: () => (connected = true),
+  })
   try {
-    const options = { method, headers: { 'user-agent': 'quorate', ...headers, ...length }, signal }
-    const request = way.proxy
-      ? await requestThrough(way.proxy, url, options)
-      : open(url, { ...options, lookup: resolved, agent: false })
-    return await new Promise<Sent>((resolve, reject) => {
-      request.once('response', (response) => void read(response, asked).then(resolve, reject))
-      request.once('error', reject)
-      request.once('socket', (socket) =>
-        socket.once(url.protocol === 'https:' ? 'secureConnect' : 'connect', () => (connected = true)),
-      )
-      request.end(body)
-    })
+    signal.throwIfAborted()
+    const path = `${url.pathname}${url.search}`
+    return await read(await dispatcher.request({ origin: url.origin, path, method, headers, body }), asked)
   } catch (error) {
     if (error instanceof ActionError || error instanceof UnknownOutcomeError || signal.aborted) throw error
     const code = errorCodeOf(error)
-    const through = way.proxy ? ` through the proxy ${way.proxy.host}` : ''
+    const through = route.proxy ? ` through the proxy ${route.proxy.host}` : ''
     const why = `${method} ${shown(url)} got no response${through}: ${messageOf(error) || code}${authorityHint(code)}.`
-    if (connected && !asked.reads)
+    // undici reports a proxy's 407 as an invalid argument: `Http1ProxyWrapper` in lib/dispatcher/proxy-agent.js.
+    if (connected && !asked.reads && code !== 'UND_ERR_INVALID_ARG')
       throw new UnknownOutcomeError(`${why} The server may have received the request.`)
     throw new ActionError(`${why}${asked.reads ? '' : ' Nothing was sent.'}`)
+  } finally {
+    await dispatcher.destroy()
   }
 }
 
@@ -124,7 +131,7 @@ function urlOf(text: string): URL {
   return url
 }
 
-async function allowedAddressesOf(url: URL, { allowed, proxy }: Way): Promise<readonly LookupAddress[]> {
+async function allowedAddressesOf(url: URL, { allowed, proxy }: Route): Promise<readonly LookupAddress[]> {
   const name = withoutBrackets(url.hostname)
   const family = isIP(name)
   const found =
@@ -150,14 +157,13 @@ async function allowedAddressesOf(url: URL, { allowed, proxy }: Way): Promise<re
   )
 }
 
-async function read(response: IncomingMessage, { reads }: HttpRequest): Promise<Sent> {
-  const { statusCode: status = 0, headers } = response
+async function read(response: Dispatcher.ResponseData, { reads }: HttpRequest): Promise<Sent> {
+  const { statusCode: status, headers, body } = response
   const chunks: Buffer[] = []
   let bytes = 0
-  for await (const chunk of response as AsyncIterable<Buffer>) {
+  for await (const chunk of body as AsyncIterable<Buffer>) {
     bytes += chunk.length
     if (bytes > longestBody) {
-      response.destroy()
       if (reads) throw new ActionError('The response is larger than 1 MiB.')
       throw new UnknownOutcomeError(
         `The server returned status ${status}, but the response is larger than 1 MiB. The change may have been applied.`,
@@ -165,7 +171,7 @@ async function read(response: IncomingMessage, { reads }: HttpRequest): Promise<
     }
     chunks.push(chunk)
   }
-  const { location } = headers
+  const [location] = [headers['location']].flat()
   const redirects = [301, 302, 303, 307, 308].includes(status)
   return {
     answer: { status, body: Buffer.concat(chunks).toString() },

@@ -153,7 +153,7 @@ test('the bot uses the proxy', async () => {
 
 test('a refusal of the proxy and an unknown authority are named, and nothing counts as sent', async () => {
   const said = async (url: string) => (await fetched(url)).out.replace(/\s+/g, ' ')
-  expect(await said('https://other.invalid')).toMatch(/the proxy returned status 403\. Nothing was sent/)
+  expect(await said('https://other.invalid')).toMatch(/Proxy response \(403\).*\. Nothing was sent/)
   await world.worker.stop()
   await world.worker.start({ ...settings, NODE_EXTRA_CA_CERTS: '' })
   expect(await said(urls.secure)).toMatch(/NODE_EXTRA_CA_CERTS\. Nothing was sent/)

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto'
-import { type IncomingMessage, request as plain } from 'node:http'
-import { request as secure } from 'node:https'
-import { proxyFor } from '../../../../dsl/util/proxy.ts'
-import { proxyUrl, requestThrough } from '../../../common/http/proxy.ts'
+import { Readable } from 'node:stream'
+import { errors } from 'undici'
+import { createDispatcher } from '../../../common/http/dispatcher.ts'
 
 /** A signed request, as the AWS SDK passes it to its `requestHandler`. */
 interface SignedRequest {
@@ -20,64 +19,61 @@ interface SignedRequest {
 const silentMs = { asking: 10_000, moving: 30_000 }
 
 /** Sends the SDK's requests. The SDK's own handler has no proxy support and retries stalled requests. */
-export function s3Transport(signal: AbortSignal) {
+export function s3Transport(signal: AbortSignal, limitsMs = silentMs) {
+  const dispatcher = createDispatcher(process.env, { signal, silentMs: limitsMs.asking })
   return {
     async handle(request: SignedRequest) {
-      const { method, body, query = {} } = request
-      const isMoving = body !== undefined || query['x-id'] === 'GetObject'
-      const answer = await send(request, isMoving ? silentMs.moving : silentMs.asking, signal)
-      if (method === 'HEAD') answer.resume()
-      const headers = Object.entries(answer.headers).map(([name, value]) => [name, String(value)])
-      return {
-        response: { statusCode: answer.statusCode ?? 0, headers: Object.fromEntries(headers), body: answer },
+      const { method, protocol, hostname, port, body, query = {} } = request
+      const limitMs = body !== undefined || query['x-id'] === 'GetObject' ? limitsMs.moving : limitsMs.asking
+      const { expect: _unsupported, ...headers } = Object.fromEntries(
+        Object.entries(request.headers).map(([name, value]) => [name.toLowerCase(), value]),
+      )
+      try {
+        signal.throwIfAborted()
+        const response = await dispatcher.request({
+          origin: new URL(`${protocol}//${hostname}${port ? `:${port}` : ''}`).origin,
+          path: pathOf(request),
+          method,
+          headers,
+          body: body instanceof Uint8Array ? Readable.from(slicesOf(body)) : (body ?? null),
+          headersTimeout: limitMs,
+          bodyTimeout: limitMs,
+        })
+        response.body.on('error', () => {})
+        if (method === 'HEAD') response.body.resume()
+        const received = Object.entries(response.headers).map(([name, value]) => [name, String(value)])
+        return {
+          response: {
+            statusCode: response.statusCode,
+            headers: Object.fromEntries(received),
+            body: response.body,
+          },
+        }
+      } catch (error) {
+        signal.throwIfAborted()
+        if (error instanceof errors.HeadersTimeoutError)
+          throw new Error(`no response for ${limitMs / 1000} s`, { cause: error })
+        // The SDK retries a lost connection by its code: `NODEJS_TIMEOUT_ERROR_CODES` in Smithy's error classification.
+        throw error instanceof errors.SocketError ? Object.assign(error, { code: 'ECONNRESET' }) : error
       }
     },
   }
 }
 
-async function send(request: SignedRequest, limitMs: number, outer: AbortSignal): Promise<IncomingMessage> {
-  const { method, body, headers: signed } = request
-  const url = urlOf(request)
-  const silence = () => new Error(`no response for ${limitMs / 1000} s`)
-  const stop = new AbortController()
-  const abort = () => stop.abort(outer.reason)
-  outer.throwIfAborted()
-  outer.addEventListener('abort', abort, { once: true })
-  const forget = () => outer.removeEventListener('abort', abort)
-  const headers = Object.fromEntries(
-    Object.entries(signed).filter(([name]) => name.toLowerCase() !== 'expect'),
-  )
-  const options = { method, headers, signal: stop.signal }
-  const proxy = proxyFor(url, process.env)
-  const tunnelTimer = setTimeout(() => stop.abort(silence()), limitMs)
-  try {
-    const sent = proxy
-      ? await requestThrough(proxyUrl(proxy), url, options)
-      : (url.protocol === 'https:' ? secure : plain)(url, options)
-    clearTimeout(tunnelTimer)
-    return await new Promise((resolve, reject) => {
-      let answer: IncomingMessage | undefined
-      // `ClientRequest.setTimeout` takes effect only after the socket has connected.
-      sent.on('socket', (socket) => socket.setTimeout(limitMs))
-      sent.setTimeout(limitMs, () => (answer ?? sent).destroy(silence()))
-      sent.on('error', reject).once('close', forget)
-      sent.once('response', (response) => resolve((answer = response.on('error', () => {}))))
-      sent.end(body)
-    })
-  } catch (error) {
-    clearTimeout(tunnelTimer)
-    forget()
-    throw stop.signal.aborted ? stop.signal.reason : error
-  }
+/**
+ * Splits a body, so that a slow upload does not count as silence. undici restarts `headersTimeout` with each chunk that
+ * fills the socket's buffer: `AsyncWriter.write` in lib/dispatcher/client-h1.js.
+ */
+function* slicesOf(body: Uint8Array): Generator<Uint8Array> {
+  const size = 2 ** 17
+  for (let at = 0; at < body.length; at += size) yield body.subarray(at, at + size)
 }
 
-function urlOf({ protocol, hostname, port, path, query = {} }: SignedRequest): URL {
+function pathOf({ path, query = {} }: SignedRequest): string {
   const pairs = Object.entries(query).flatMap(([name, value]) =>
     [value ?? ''].flat().map((one) => `${encodeURIComponent(name)}=${encodeURIComponent(one)}`),
   )
-  return new URL(
-    `${protocol}//${hostname}${port ? `:${port}` : ''}${path}${pairs.length > 0 ? '?' : ''}${pairs.join('&')}`,
-  )
+  return pairs.length > 0 ? `${path}?${pairs.join('&')}` : path
 }
 
 /**
