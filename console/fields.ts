@@ -7,7 +7,7 @@ import { valueText } from '../dsl/program/value-text.ts'
 import { own } from '../dsl/util/json.ts'
 import { labelOf } from '../views/run/outputs.ts'
 import { flag } from './markup.ts'
-import { inlineHtml } from '../audit/report/prose.ts'
+import { inlineHtml } from '../audit/report/commonmark.ts'
 import { accessOf } from '../dsl/inventory/sections.ts'
 import { isRequired } from '../dsl/program/input-spec.ts'
 

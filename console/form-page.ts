@@ -9,7 +9,7 @@ import { withCluster } from '../views/run/run.ts'
 import { fieldName, fieldOf, valueIn } from './fields.ts'
 import { hidden } from './markup.ts'
 import type { Visit } from './visit.ts'
-import { proseHtml } from '../audit/report/prose.ts'
+import { proseHtml } from '../audit/report/commonmark.ts'
 import { isRequired } from '../dsl/program/input-spec.ts'
 
 const clusterField = fieldName('cluster')

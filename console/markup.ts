@@ -3,7 +3,8 @@ import { type Content, html, type Markup } from '../audit/report/markup.ts'
 import type { MemberStatus } from '../dsl/inventory/member-status.ts'
 import { type Line, lineText, type Span } from '../views/run/lines.ts'
 import { memberView } from '../views/run/run.ts'
-import { inlineHtml, quotedHtml } from '../audit/report/prose.ts'
+import { inlineHtml } from '../audit/report/commonmark.ts'
+import { quotedHtml } from '../audit/report/prose.ts'
 import { moment, counted } from '../audit/report/times.ts'
 
 /** Renders run views as HTML. */

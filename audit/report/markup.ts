@@ -21,6 +21,9 @@ export function html(parts: TemplateStringsArray, ...values: readonly Content[])
   return { [written]: text }
 }
 
+/** Marks a renderer's output as HTML. The renderer must have escaped all text. */
+export const rendered = (text: string): Markup => ({ [written]: text })
+
 export const markupText = (markup: Markup): string => markup[written]
 
 function render(value: Content): string {

@@ -18,7 +18,7 @@ const spansOf = (line: string): readonly Span[] =>
     return at === length - 1 ? `**${plain}` : { kind: 'strong', text: plain }
   })
 
-export const unescaped = (written: string): string =>
+const unescaped = (written: string): string =>
   written
     .replace(/\\([^\p{L}\d\s])/gu, '$1')
     .replace(/&(amp|lt|gt);/g, (_entity, name: string) => entities[name] ?? '')
