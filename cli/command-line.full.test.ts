@@ -194,8 +194,8 @@ test('a hosts lab is found by every path to its directory', () => {
 
 test('a time of day is in UTC, whatever the time zone of the machine', () => {
   const module = JSON.stringify(resolve(__dirname, '../dist/cli/flag-values.js'))
-  const code = `import { momentOf } from ${module}
-    console.log(['2026-11-22', '2026-11-22T03:00', '2026-11-22 03:00Z'].map((text) => momentOf('since', text)))`
+  const code = `import { parseTimeFlag } from ${module}
+    console.log(['2026-11-22', '2026-11-22T03:00', '2026-11-22 03:00Z'].map((text) => parseTimeFlag('since', text)))`
   const { stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', code], {
     env: { ...process.env, TZ: 'Asia/Tokyo' },
     encoding: 'utf8',
