@@ -41,6 +41,21 @@ test('an installation is small, and has the versions that were tested', async ()
   expect(installed.filter((one) => !tested.has(one) && !one.startsWith('node-addon-api@'))).toEqual([])
 })
 
+test('a global installation from a git URL names the flag that it needs, and works with it', async () => {
+  const prefix = join(directory, 'from-git')
+  const installFromGit = (...flags: readonly string[]) =>
+    runCommand('npm', ['install', '--global', '--prefix', prefix, ...flags, `git+file://${packageRoot()}`], {
+      cwd: directory,
+      timeoutMs: 840_000,
+      linesInError: 10,
+    })
+  await expect(installFromGit()).rejects.toThrow('Run: npm install --global --install-links GIT_URL')
+  await installFromGit('--install-links')
+  expect(await runCommand(join(prefix, 'bin/quorate'), ['actions'], { timeoutMs: 60_000 })).toContain(
+    'etcd.inspect',
+  )
+})
+
 test('the program of the manual compiles with the types of the package, and restarts a cluster', async () => {
   const project = join(directory, 'project')
   mkdirSync(project)
