@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { decoded, encodedLike } from './text-file.ts'
+import { decoded, encodedLike, plainText } from './text-file.ts'
 import { workerFiles } from '../engine/execute/worker-files.ts'
 
 const text = 'name: café € 😀\n'
@@ -13,19 +13,26 @@ test.each([
   ['UTF-8', Buffer.from(text)],
   ['UTF-8 with a byte-order mark', Buffer.from(`\uFEFF${text}`)],
   ['UTF-16 with a byte-order mark', utf16(`\uFEFF${text}`)],
-  ['UTF-16 without a mark', utf16(text)],
   ['big-endian UTF-16', utf16(`\uFEFF${text}`).swap16()],
-  ['big-endian UTF-16 without a mark', utf16(text).swap16()],
 ])('%s is decoded, and encoded back to the same bytes', (_what, bytes) => {
   expect(decoded(bytes)).toBe(text)
   expect(encodedLike(bytes, text)).toEqual(bytes)
 })
 
-test('invalid bytes keep their position and are encoded back to the same bytes', () => {
-  expect(decoded(latin)).toBe('# caf\uDCE9\n')
-  const mixed = Buffer.concat([latin, Buffer.from(text), Buffer.of(0xe2, 0x82, 0x0a, 0xff, 0xed, 0xa0, 0x80)])
-  expect(encodedLike(mixed, decoded(mixed))).toEqual(mixed)
-  expect(decoded(mixed)).toContain(text)
+test('a file with invalid bytes is not replaced', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-encoding-'))
+  const file = join(directory, 'inventory.yaml')
+  const former = Buffer.concat([Buffer.from(text), latin])
+  writeFileSync(file, former)
+  await expect(workerFiles.replace(file, decoded(former), `${file}.before`)).rejects.toThrow(
+    /line 2 has a character that is not valid UTF-8/,
+  )
+  expect(readFileSync(file)).toEqual(former)
+  rmSync(directory, { recursive: true })
+})
+
+test('UTF-16 without a byte-order mark is not taken for a secret or a setting', () => {
+  expect(() => plainText(decoded(utf16(text)))).toThrow('UTF-16 without a byte-order mark')
 })
 
 test('lines may end with a carriage return alone, and a file may be empty', () => {

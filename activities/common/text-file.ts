@@ -1,16 +1,8 @@
-import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync } from 'node:fs'
 
-interface Encoding {
-  readonly name: 'utf8' | 'utf16le' | 'utf16be'
-  /** True if the file starts with a byte-order mark. */
-  readonly mark: boolean
-}
-
 /**
- * Reads a text file in UTF-8, or in UTF-16 as saved by Notepad and PowerShell, and strips the byte-order mark.
- * An invalid byte becomes the lone surrogate U+DC00 + byte, so that a parser can report its position. Reads at most
- * `mostBytes`. The default is large enough for the YAML parser to detect that a file exceeds its size limit.
+ * Reads at most `mostBytes` of a text file. The default is large enough for the YAML parser to detect that a file
+ * exceeds its size limit.
  */
 export function readTextSync(path: string, mostBytes = 2 ** 20): string {
   const file = openSync(path, 'r')
@@ -31,57 +23,35 @@ export function readTextSync(path: string, mostBytes = 2 ** 20): string {
 
 export const readText = async (path: string): Promise<string> => readTextSync(path)
 
+/** The byte-order marks. Source: https://encoding.spec.whatwg.org/#bom-sniff. */
+const marks = { 'utf-8': 'efbbbf', 'utf-16le': 'fffe', 'utf-16be': 'feff' }
+
+const markedEncoding = (bytes: Buffer): string | undefined =>
+  Object.entries(marks).find(([, mark]) => bytes.toString('hex', 0, 3).startsWith(mark))?.[0]
+
+/** Decodes UTF-8, or UTF-16 with a byte-order mark as saved by Notepad and PowerShell. Invalid bytes become U+FFFD. */
 export function decoded(bytes: Buffer): string {
-  const { name, mark } = encodingOf(bytes)
-  const text = name === 'utf8' ? fromUtf8(bytes) : fromUtf16(bytes, name)
-  const unmarked = mark ? text.slice(1) : text
-  return unmarked.includes('\n') ? unmarked : unmarked.replaceAll('\r', '\n')
+  const text = new TextDecoder(markedEncoding(bytes)).decode(bytes)
+  return text.includes('\n') ? text : text.replaceAll('\r', '\n')
 }
 
-/** Encodes text with the same encoding as the file that it replaces. */
+/** Encodes text with the same encoding as the file that it replaces. Check `whyNotRewritable` first. */
 export function encodedLike(former: Buffer, text: string): Buffer {
-  const { name, mark } = encodingOf(former)
-  const marked = mark ? `\uFEFF${text}` : text
-  if (name === 'utf8') return toUtf8(marked)
-  const bytes = Buffer.from(marked, 'utf16le')
-  return name === 'utf16be' ? bytes.swap16() : bytes
+  const encoding = markedEncoding(former)
+  if (encoding === undefined) return Buffer.from(text)
+  const bytes = Buffer.from(`\uFEFF${text}`, encoding === 'utf-8' ? 'utf8' : 'utf16le')
+  return encoding === 'utf-16be' ? bytes.swap16() : bytes
 }
 
-/**
- * Detects the encoding. Without a byte-order mark, a zero byte indicates UTF-16, because YAML and JSON start with an
- * ASCII character.
- */
-function encodingOf([first = -1, second = -1, third]: Buffer): Encoding {
-  if (first === 0xff && second === 0xfe) return { name: 'utf16le', mark: true }
-  if (first === 0xfe && second === 0xff) return { name: 'utf16be', mark: true }
-  if (first === 0xef && second === 0xbb && third === 0xbf) return { name: 'utf8', mark: true }
-  if (first > 0 && second === 0) return { name: 'utf16le', mark: false }
-  return { name: first === 0 && second > 0 ? 'utf16be' : 'utf8', mark: false }
+/** Returns a message if a file's decoded text has lost bytes, so that writing it back would damage the file. */
+export function whyNotRewritable(file: string, text: string): string | undefined {
+  const line = text.split('\n').findIndex((one) => one.includes('\uFFFD')) + 1
+  if (line === 0) return undefined
+  return `Cannot edit ${file}: line ${line} has a character that is not valid UTF-8. Retype it, and save the file as UTF-8.`
 }
 
-function fromUtf16(bytes: Buffer, name: Encoding['name']): string {
-  const whole = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)))
-  return (name === 'utf16be' ? whole.swap16() : whole).toString('utf16le')
-}
-
-/** Matches multi-byte UTF-8 sequences, or else single non-ASCII bytes, in a string with one character per byte. */
-const aboveAscii = /[\xC2-\xDF][\x80-\xBF]|[\xE0-\xEF][\x80-\xBF]{2}|[\xF0-\xF4][\x80-\xBF]{3}|[\x80-\xFF]/g
-
-function fromUtf8(bytes: Buffer): string {
-  if (isUtf8(bytes)) return bytes.toString()
-  return bytes.toString('latin1').replace(aboveAscii, (found) => {
-    const sequence = Buffer.from(found, 'latin1')
-    return isUtf8(sequence)
-      ? sequence.toString()
-      : String.fromCharCode(...Array.from(sequence, (byte) => 0xdc00 + byte))
-  })
-}
-
-function toUtf8(text: string): Buffer {
-  const parts = text.split(/([\uDC80-\uDCFF])/u)
-  return Buffer.concat(
-    parts.map((part, index) =>
-      index % 2 === 1 ? Buffer.of(part.charCodeAt(0) - 0xdc00) : Buffer.from(part),
-    ),
-  )
+/** Throws if the text has a NUL. It is for formats whose parser would accept one. */
+export function plainText(text: string): string {
+  if (!text.includes('\0')) return text
+  throw new Error('it is binary, or UTF-16 without a byte-order mark. Save it as UTF-8')
 }

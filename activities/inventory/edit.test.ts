@@ -79,6 +79,17 @@ test.each([
   },
 )
 
+test('a file with a comment in Windows-1252 is refused, and keeps its bytes', async () => {
+  const file = join(directory, 'prod.yaml')
+  const saved = Buffer.from(`# caf\xE9\n${files['prod.yaml']}`, 'latin1')
+  writeFileSync(file, saved)
+  await expect(run(inventoryMove, { member: 'm1', host: 'h3' })).rejects.toMatchObject({
+    name: 'RefusedError',
+    message: expect.stringContaining('line 1 has a character that is not valid UTF-8'),
+  })
+  expect(readFileSync(file)).toEqual(saved)
+})
+
 test('a scheme is changed in the files of the cluster and its hosts, against the default in a third', async () => {
   await run(inventoryScheme, { scheme: 'http' })
   expect(texts()).toEqual({

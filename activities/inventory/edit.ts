@@ -7,7 +7,7 @@ import type { ActionContext, Precondition } from '../engine/action/action.ts'
 import { no, yes } from '../common/answer.ts'
 import { RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
-import { readText } from '../common/text-file.ts'
+import { readText, whyNotRewritable } from '../common/text-file.ts'
 import { turns } from '../common/turns.ts'
 import { canChange, savedCopyPath, shouldWriteFile } from './writable.ts'
 import { despiteAliases } from '../../dsl/inventory/aliases.ts'
@@ -93,8 +93,9 @@ type Planned = { readonly file: string } & (PlannedTexts | { readonly why: strin
 async function plannedTexts<Input extends OfCluster>(
   edit: InventoryEdit<Input>,
   input: Input,
-  { inventory, files }: ActionContext,
+  context: ActionContext,
 ): Promise<Planned> {
+  const { inventory, files } = context
   const { writes, reads } = filesOf(edit, input, inventory)
   const names = [...new Set([...writes, ...reads])]
   const before =
@@ -110,6 +111,9 @@ async function plannedTexts<Input extends OfCluster>(
       const why = `Cannot edit ${file}: ${result.message}. Fix the file, or manually record that ${edit.fact(input)}.`
       return { file, why }
     }
+    const saved = await readText(file)
+    const why = result.text === saved ? undefined : whyNotRewritable(file, saved)
+    if (why !== undefined && (await shouldWriteFile(file, context))) return { file, why }
     edited.push(result.text === text ? one : { file, text: result.text })
   }
   const changes = edited.filter((one) => !texts.includes(one))

@@ -3,7 +3,7 @@ import { readFile, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, resolve } from 'node:path'
 import { InputError } from '../../activities/common/failure.ts'
-import { encodedLike, readText } from '../../activities/common/text-file.ts'
+import { encodedLike, readText, whyNotRewritable } from '../../activities/common/text-file.ts'
 import {
   type FoundInventory,
   inventoryWith,
@@ -78,6 +78,8 @@ export async function writeInventory({ file, text: former }: PresentInventory, t
   }
   if ((await readText(file)) !== former)
     throw new InputError(`${file} was modified during discovery. Nothing was written. Run the command again.`)
+  const why = whyNotRewritable(file, former)
+  if (why !== undefined) throw new InputError(why)
   const place = await realpath(file)
   const { mode } = await stat(place)
   replaceFile(place, encodedLike(await readFile(place), text), { mode })

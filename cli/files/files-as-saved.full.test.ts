@@ -108,9 +108,21 @@ test.each<[string, readonly Name[], (text: string) => Buffer | string, RegExp]>(
     'Windows-1252',
     ['book.yaml', 'policy.yaml', 'book.test.yaml'],
     latin,
-    /^\d:\d+ ENCODING The file is not valid UTF-8: byte E9/,
+    /^\d:\d+ ENCODING This character is not valid UTF-8/,
   ],
-  ['no text', ['policy.yaml'], replaced('René', 'a\0b'), /^2:\d+ ENCODING This is not a text file/],
+  ['no text', ['policy.yaml'], replaced('René', 'a\0b'), /^2:\d+ ENCODING The file contains a NUL byte/],
+  [
+    'UTF-16 without a mark',
+    names,
+    (text) => utf16(text).subarray(2),
+    /^1:2 ENCODING .* without a byte-order mark/,
+  ],
+  [
+    'big-endian UTF-16 without a mark',
+    names,
+    (text) => utf16(text).swap16().subarray(2),
+    /^1:1 ENCODING .* without a byte-order mark/,
+  ],
   [
     'no-break spaces',
     names,

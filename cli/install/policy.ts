@@ -1,6 +1,7 @@
 import { existsSync, fchmodSync, rmSync } from 'node:fs'
 import { isSeq, parseDocument } from 'yaml'
-import { readTextSync } from '../../activities/common/text-file.ts'
+import { InputError } from '../../activities/common/failure.ts'
+import { readTextSync, whyNotRewritable } from '../../activities/common/text-file.ts'
 import { openSigningKey } from '../../client/signing.ts'
 import { replaceFile } from '../../disk/durable.ts'
 import { type Policy, readPolicy } from '../../dsl/policy/policy.ts'
@@ -69,11 +70,14 @@ export function writePolicy(
     document.set('emergency', 'emergency')
   const text = document.toString({ lineWidth: 0 })
   const checked = readPolicy(file, text)
-  if (!checked.ok) {
+  const isChanged = String(document) !== unchanged
+  const why = isChanged ? whyNotRewritable(file, before ?? '') : undefined
+  if (!checked.ok || why !== undefined) {
     for (const directory of fresh) rmSync(directory, { recursive: true, force: true })
-    throw invalidFile('With these additions, the policy', file, text, checked.problems)
+    throw checked.ok
+      ? new InputError(why ?? '')
+      : invalidFile('With these additions, the policy', file, text, checked.problems)
   }
-  if (String(document) !== unchanged)
-    replaceFile(file, text, { prepare: (descriptor) => fchmodSync(descriptor, 0o644) })
+  if (isChanged) replaceFile(file, text, { prepare: (descriptor) => fchmodSync(descriptor, 0o644) })
   return checked.value
 }

@@ -7,7 +7,7 @@ export const codes = {
   YAML_SYNTAX:
     'The file is not valid YAML. The position is where parsing stopped. The cause is often on the line above: a missing quote, a tab or wrong indentation.',
   ENCODING:
-    'The file is neither UTF-8 nor UTF-16. Save it as UTF-8. Most editors offer this under "Save as" or "Encoding".',
+    'The file is neither UTF-8 nor UTF-16 with a byte-order mark. Save it as UTF-8. Most editors offer this under "Save as" or "Encoding".',
   MORE_THAN_ONE_DOCUMENT:
     'A file can contain only one YAML document. Remove the `---` line and everything below it, or move that part to its own file.',
   DUPLICATE_KEY:

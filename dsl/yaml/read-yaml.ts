@@ -162,24 +162,19 @@ function complain({ source, problems }: Conversion, range: Range, code: Code, me
   problems.push(problemAt(source, range, { code, message }))
 }
 
-/** When a file is read, each byte that is not valid UTF-8 is decoded as a lone surrogate. */
-const invalidBytes = /[\0\uDC80-\uDCFF]/u
+/** When a file is read, bytes that are not valid UTF-8 are decoded as U+FFFD. */
+const invalidBytes = /[\0\uFFFD]/u
 
 /** Reports the first invalid byte of a file. Comments are not checked. */
 function checkEncoding({ source, problems }: Conversion, range: Range): void {
   const at = source.text.slice(range.start, range.end).search(invalidBytes)
   if (at < 0 || problems.some(({ code }) => code === 'ENCODING')) return
   const place = { start: range.start + at, end: range.start + at + 1 }
-  const byte = source.text.charCodeAt(place.start) % 0x100
-  const complaint: ProblemDetails =
-    byte === 0
-      ? { code: 'ENCODING', message: 'This is not a text file: it contains a NUL byte.' }
-      : {
-          code: 'ENCODING',
-          message: `The file is not valid UTF-8: byte ${byte.toString(16).toUpperCase()} comes from a legacy encoding such as Windows-1252.`,
-          hint: 'Save the file as UTF-8.',
-        }
-  problems.push(problemAt(source, place, complaint))
+  const message =
+    source.text[place.start] === '\0'
+      ? 'The file contains a NUL byte: it is binary, or UTF-16 without a byte-order mark.'
+      : 'This character is not valid UTF-8. It comes from a legacy encoding such as Windows-1252.'
+  problems.push(problemAt(source, place, { code: 'ENCODING', message, hint: 'Save the file as UTF-8.' }))
 }
 
 function convertNode(conversion: Conversion, node: Node, depth: number): YamlNode {

@@ -1,7 +1,8 @@
 import { fchmodSync, fchownSync, type Stats } from 'node:fs'
 import { readFile, realpath, stat } from 'node:fs/promises'
 import type { WorkerFiles } from '../action/action.ts'
-import { encodedLike } from '../../common/text-file.ts'
+import { ActionError } from '../../common/failure.ts'
+import { decoded, encodedLike, whyNotRewritable } from '../../common/text-file.ts'
 import { createFile, overwriteFile, replaceFile } from '../../../disk/durable.ts'
 import { errorCodeOf } from '../../../dsl/util/text.ts'
 
@@ -10,6 +11,8 @@ export const workerFiles: WorkerFiles = {
   async replace(given, text, copy) {
     const file = await realpath(given)
     const [stats, former] = [await stat(file), await readFile(file)]
+    const why = whyNotRewritable(given, decoded(former))
+    if (why !== undefined) throw new ActionError(why)
     copyOnce(copy, former, stats)
     const content = encodedLike(former, text)
     if (stats.nlink > 1 || !renameOver(file, content, stats)) overwriteFile(file, content)

@@ -4,8 +4,9 @@ import { z } from 'zod'
 import { setAddress } from './set-address.ts'
 import { own } from '../../../../dsl/util/json.ts'
 import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
-import { yes } from '../../../common/answer.ts'
+import { no, yes } from '../../../common/answer.ts'
 import { clusterNamed, hostNamed } from '../../../common/look-up.ts'
+import { whyNotRewritable } from '../../../common/text-file.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { knownHostName, knownKeys } from '../../../host/ssh/known-hosts.ts'
 import {
@@ -47,7 +48,10 @@ export const inventoryAddress = defineAction({
       inputs: ['cluster', 'host', 'address'],
       check: async (input, context) => {
         const learnt = await withLearntKeys(input, context)
-        return learnt ? canChange(learnt.file, context) : yes
+        if (learnt === undefined) return yes
+        const why = whyNotRewritable(learnt.file, learnt.text)
+        if (why !== undefined && (await shouldWriteFile(learnt.file, context))) return no(why)
+        return canChange(learnt.file, context)
       },
     },
   ],
