@@ -1,47 +1,26 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { catalogue } from '../activities/catalogue.ts'
+import { parse, stringify } from 'yaml'
 import { compileRunbook } from '../dsl/compile/compile.ts'
 import { whyNotOverride } from '../dsl/policy/guards.ts'
 import { checkInputs } from '../dsl/program/inputs.ts'
-import { readInventory } from '../dsl/inventory/inventory-file.ts'
-import { readPolicy } from '../dsl/policy/policy.ts'
-import type { Program } from '../dsl/program/program.ts'
-import { printProblems } from '../dsl/yaml/print.ts'
 import { quorate } from '../test/support/command.ts'
+import { codeBlocks, pages } from '../test/support/manual.ts'
 import { readCommandLine } from './command-line.ts'
 import { commands } from './commands/all.ts'
 import { readInputs } from './files/read-inputs.ts'
-import { loadLocalRunbook } from './files/runbook-files.ts'
 
-/** Checks that every command, file, link, inventory and policy in the manual is valid. */
+/** Checks that every command, file and link in the manual is valid. See also `manual-examples.full.test.ts`. */
 
 const root = resolve(__dirname, '..')
-const generated = /^reference\/(runbooks\/|(actions|audit-events|commands|errors|functions)\.md)/
-const pages = [
-  'README.md',
-  'CHANGELOG.md',
-  'CONTRIBUTING.md',
-  'SECURITY.md',
-  ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md') && !generated.test(name))
-    .map((name) => `docs/${name}`),
-].map((name) => ({ name, text: readFileSync(join(root, name), 'utf8') }))
 
-const blocks = (text: string, language: string): readonly string[] =>
-  [...text.matchAll(new RegExp(`^( *)\`\`\`${language}\\n(.*?)^ *\`\`\`$`, 'gms'))].map(
-    ([, indent = '', block = '']) => block.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
-  )
-
-/** Returns the lines of all shell blocks, joining lines that end with "\". */
-const shellLines = (text: string): readonly string[] =>
-  blocks(text, 'sh').flatMap((block) =>
-    block
-      .replaceAll(/\\\n\s*/g, '')
-      .trimEnd()
-      .split('\n'),
-  )
+/** Returns the lines of a shell block, joining lines that end with "\". */
+const shellLines = (block: string): readonly string[] =>
+  block
+    .replaceAll(/\\\n\s*/g, '')
+    .trimEnd()
+    .split('\n')
 
 /** Splits a line into words as a shell would, dropping any comment. */
 const wordsOf = (line: string): readonly string[] =>
@@ -54,13 +33,13 @@ const wordsOf = (line: string): readonly string[] =>
 function called(line: string): readonly string[] | undefined {
   const words = wordsOf(line)
   const first = words.findIndex((word) => !/^[A-Z_]+=/.test(word) && word !== 'sudo')
-  return words[first] === 'quorate' ? words.slice(first + 1) : undefined
+  return /(^|\/)quorate$/.test(words[first] ?? '') ? words.slice(first + 1) : undefined
 }
 
-const typed = pages.flatMap(({ name, text }) =>
+const typed = codeBlocks('sh').flatMap(({ page, text }) =>
   shellLines(text).flatMap((line) => {
     const argv = called(line)
-    return argv === undefined ? [] : [{ page: name, line: `${name}: ${line}`, argv }]
+    return argv === undefined ? [] : [{ line: `${page}: ${line}`, argv }]
   }),
 )
 
@@ -80,37 +59,57 @@ test.each(typed)('$line', ({ argv }) => {
   expect(whyNotOverride(override, flags.text('reason') ?? '')).toBeUndefined()
 })
 
-test('a command that is named in a sentence exists', () => {
-  const names = new Set(commands.map(({ name }) => name))
-  const wrong = pages.flatMap(({ name, text }) =>
-    [...text.matchAll(/`(?:[A-Z_]+=[^\s`]+ )*quorate ([a-z][^`]*)`/g)].flatMap(([, words = '']) => {
-      const [first = '', second = '', third = ''] = words.split(/\s+/)
-      const known = [first, `${first} ${second}`, `${first} ${second} ${third}`].some((one) => names.has(one))
-      return known ? [] : [`${name}: quorate ${words}`]
-    }),
-  )
+/** The commands in sentences. They can leave out arguments, and have placeholders in capitals. */
+const named = pages.flatMap(({ name, text }) =>
+  [...text.matchAll(/`((?:[A-Z_]+=[^\s`]+ )*quorate [a-z][^`]*)`/g)].map(([, line = '']) => ({
+    line: `${name}: ${line}`,
+    argv: called(line) ?? [],
+  })),
+)
+
+test('a command that is named in a sentence exists, with its flags', () => {
+  const wrong = named.flatMap(({ line, argv }) => {
+    try {
+      // The first argument is the value of a final flag, and the second excuses missing arguments.
+      readCommandLine([...argv, 'VALUE', '--help'], commands)
+      return []
+    } catch (error) {
+      return [`${line}: ${String(error)}`]
+    }
+  })
   expect(wrong).toEqual([])
 })
 
-test('the runbooks and inputs that the guide gives exist', async () => {
-  const starting = typed
-    .filter(({ page }) => page === 'docs/tutorials/lab.md')
+/** Compiles only a runbook's inputs, because compiling the library takes many seconds. */
+function declaredInputs(name: string) {
+  const file = ['runbooks', 'docs/guide/runbooks']
+    .map((one) => join(root, one, `${name}.yaml`))
+    .find(existsSync)
+  if (file === undefined) return undefined
+  const { inputs } = parse(readFileSync(file, 'utf8'))
+  const text = stringify({ runbook: 1, name, title: name, inputs, steps: [{ end: 'done' }] })
+  const compiled = compileRunbook({ file, text, catalogue: new Map() })
+  return compiled.ok ? compiled.value.inputs : undefined
+}
+
+test('the runbooks and inputs that commands give exist', () => {
+  const starting = [...typed, ...named]
+    .filter(
+      ({ argv: [name = '', runbook = ''] }) =>
+        /^(run|plan|link|fleet|schedule)$/.test(name) && /^[a-z]/.test(runbook),
+    )
     .map(({ line, argv }) => ({ line, ...readCommandLine(argv, commands) }))
-    .filter(({ command }) => ['run', 'plan', 'link', 'fleet', 'schedule'].includes(command.name))
-    .map((one) => ({ ...one, runbook: one.positionals[0] ?? '' }))
-    // my-restart is generated by `quorate new`, and a run started from a plan specifies no runbook.
-    .filter(({ runbook }) => runbook !== '' && runbook !== 'my-restart')
-  const programs = new Map<string, Program>()
-  for (const name of new Set(starting.map(({ runbook }) => runbook))) {
-    const { found } = await loadLocalRunbook(name, { QUORATE_RUNBOOKS: join(root, 'docs/guide/runbooks') })
-    if (found?.compiled.ok === true) programs.set(name, found.compiled.value)
-  }
-  expect([...programs.keys()]).toContain('restart-member')
-  const wrong = starting.flatMap(({ line, command, flags, runbook }) => {
-    const program = programs.get(runbook)
-    if (program === undefined) return [line]
-    const cluster = command.name === 'fleet' ? 'demo' : flags.text('cluster')
-    return checkInputs(program.inputs, readInputs(flags.texts('input'), cluster)).ok ? [] : [line]
+    // my-restart is generated by `quorate new`.
+    .filter(({ positionals }) => positionals[0] !== 'my-restart')
+  expect(starting.length).toBeGreaterThan(40)
+  const names = new Set(starting.map(({ positionals: [runbook = ''] }) => runbook))
+  const declared = new Map([...names].map((name) => [name, declaredInputs(name)]))
+  const wrong = starting.flatMap(({ line, command, flags, positionals: [runbook = ''] }) => {
+    const inputs = declared.get(runbook)
+    if (inputs === undefined) return [line]
+    const cluster = command.name === 'fleet' || flags.on('clusters') ? 'demo' : flags.text('cluster')
+    const checked = checkInputs(inputs, readInputs(flags.texts('input'), cluster))
+    return checked.ok ? [] : [`${line}: ${JSON.stringify(checked)}`]
   })
   expect(wrong).toEqual([])
 })
@@ -163,17 +162,6 @@ test.each(
   expect(await quorate(['docs', name])).toMatchObject({ code: 0, out: expect.stringMatching(/^# /) })
 })
 
-const yaml = pages.flatMap(({ name, text }) => blocks(text, 'yaml').map((block) => ({ name, text: block })))
-
-test('every runbook in it is valid, and the README has one', () => {
-  const runbooks = yaml.filter(({ text }) => /^runbook: /m.test(text))
-  expect(runbooks.map(({ name }) => name)).toContain('README.md')
-  for (const { name, text } of runbooks) {
-    const compiled = compileRunbook({ file: name, text, catalogue })
-    expect(compiled.ok ? '' : printProblems(compiled.problems, new Map([[name, text]]))).toBe('')
-  }
-})
-
 test('every promise names tests that exist', () => {
   const files = 'activities audit chatops cli client dsl test views worker workflows'
     .split(' ')
@@ -185,23 +173,4 @@ test('every promise names tests that exist', () => {
   const patterns = [...page.matchAll(/\| `([^`]+)`/g)].flatMap(([, cell = '']) => cell.split(' '))
   expect(patterns.length).toBeGreaterThan(30)
   expect(patterns.filter((pattern) => !files.some((path) => path.includes(pattern)))).toEqual([])
-})
-
-test('every inventory in it is valid', () => {
-  const inventories = yaml.filter(({ text }) => text.startsWith('inventory:'))
-  expect(inventories.length).toBeGreaterThan(1)
-  for (const { name, text } of inventories)
-    expect(
-      readInventory({ file: name, text, baseDirectory: '/etc/quorate', home: '/home/ops' }),
-    ).toMatchObject({
-      ok: true,
-    })
-})
-
-test('every policy in it is valid', () => {
-  const policies = yaml.filter(({ text }) => text.startsWith('roles:'))
-  expect(policies).not.toEqual([])
-  const key = `ed25519:${Buffer.alloc(32, 1).toString('base64')}`
-  for (const { name, text } of policies)
-    expect(readPolicy(name, text.replaceAll(/ed25519:[^']*/g, key))).toMatchObject({ ok: true })
 })
