@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
-import { plainText, readTextSync } from '../activities/common/text-file.ts'
+import { requireNoNul, readTextSync } from '../activities/common/text-file.ts'
 import { errorCodeOf, messageOf } from '../dsl/util/text.ts'
 import { type Flags, setting, UsageError } from './command.ts'
 
@@ -14,7 +14,7 @@ export const settingsFileOf = (service: string, root = installRoot): string =>
 /** Reads NAME=VALUE lines. A value that starts with `./` is a path next to the file. Throws `UsageError`. */
 export function readVariablesFile(file: string): Readonly<Record<string, string>> {
   try {
-    const entries = Object.entries(parseEnv(plainText(readTextSync(file)))).map(
+    const entries = Object.entries(parseEnv(requireNoNul(readTextSync(file)))).map(
       ([name, value]) => [name, String(value)] as const,
     )
     return Object.fromEntries(

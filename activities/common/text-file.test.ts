@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { decoded, encodedLike, plainText } from './text-file.ts'
+import { decoded, encodedLike, requireNoNul } from './text-file.ts'
 import { workerFiles } from '../engine/execute/worker-files.ts'
 
 const text = 'name: café € 😀\n'
@@ -32,7 +32,7 @@ test('a file with invalid bytes is not replaced', async () => {
 })
 
 test('UTF-16 without a byte-order mark is not taken for a secret or a setting', () => {
-  expect(() => plainText(decoded(utf16(text)))).toThrow('UTF-16 without a byte-order mark')
+  expect(() => requireNoNul(decoded(utf16(text)))).toThrow('UTF-16 without a byte-order mark')
 })
 
 test('lines may end with a carriage return alone, and a file may be empty', () => {

@@ -51,7 +51,7 @@ export function whyNotRewritable(file: string, text: string): string | undefined
 }
 
 /** Throws if the text has a NUL. It is for formats whose parser would accept one. */
-export function plainText(text: string): string {
+export function requireNoNul(text: string): string {
   if (!text.includes('\0')) return text
   throw new Error('it is binary, or UTF-16 without a byte-order mark. Save it as UTF-8')
 }

@@ -1,6 +1,6 @@
 import { errorCodeOf, messageOf } from '../../../dsl/util/text.ts'
 import { InputError, RefusedError } from '../failure.ts'
-import { plainText, readText } from '../text-file.ts'
+import { requireNoNul, readText } from '../text-file.ts'
 import { secrets } from './secrets.ts'
 
 /**
@@ -29,7 +29,7 @@ async function readSecret(
       )
   } else if (reference.startsWith('file:')) {
     const text = await readText(name)
-      .then(plainText)
+      .then(requireNoNul)
       .catch((error: unknown) => {
         throw failure(`Could not read ${name} (${where}): ${errorCodeOf(error) || messageOf(error)}.`)
       })

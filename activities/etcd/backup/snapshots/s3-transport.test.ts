@@ -6,7 +6,7 @@ import { afterEach, expect, test } from '@jest/globals'
 import { s3Transport } from './s3-transport.ts'
 
 let server: Server
-afterEach(() => void server.close().closeAllConnections())
+afterEach(() => server.close().closeAllConnections())
 
 async function store(listener: RequestListener) {
   server = createServer(listener)
