@@ -47,7 +47,7 @@ export function encodedLike(former: Buffer, text: string): Buffer {
 export function whyNotRewritable(file: string, text: string): string | undefined {
   const line = text.split('\n').findIndex((one) => one.includes('\uFFFD')) + 1
   if (line === 0) return undefined
-  return `Cannot edit ${file}: line ${line} has a character that is not valid UTF-8. Retype it, and save the file as UTF-8.`
+  return `Cannot edit ${file}: line ${line} has a character that is not valid UTF-8. Retype it, and save the file as UTF-8. See "Save files as UTF-8" in CHANGELOG.md.`
 }
 
 /** Throws if the text has a NUL. It is for formats whose parser would accept one. */

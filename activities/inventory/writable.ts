@@ -4,6 +4,7 @@ import { dirname } from 'node:path'
 import { errorCodeOf } from '../../dsl/util/text.ts'
 import { type Answer, no, unknown, yes } from '../common/answer.ts'
 import type { ActionContext } from '../engine/action/action.ts'
+import { readText, whyNotRewritable } from '../common/text-file.ts'
 
 /**
  * Returns the path where a run saves the original version of a file. The copy is stored next to the file. For a
@@ -25,10 +26,14 @@ export async function canChange(file: string, { files }: ActionContext): Promise
   }
 }
 
-/** Checks whether to write a change to the file. Avoids writing a read-only file, even though root could. */
+/**
+ * Checks whether to write a change to the file. Avoids writing a read-only file, even though root could, and one with
+ * invalid bytes, which would be lost.
+ */
 export async function shouldWriteFile(file: string, { files }: ActionContext): Promise<boolean> {
   if ((await canReplace(file)) !== yes) return false
-  return ((await stat(file)).mode & 0o222) !== 0 || (await files.shared?.canKeep()) !== yes
+  const isSafe = ((await stat(file)).mode & 0o222) !== 0 && !whyNotRewritable(file, await readText(file))
+  return isSafe || (await files.shared?.canKeep()) !== yes
 }
 
 /**

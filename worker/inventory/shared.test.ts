@@ -95,6 +95,14 @@ test('workers with read-only files agree, also while git brings the change to on
   expect(await a.where()).toBe('h4')
 })
 
+test('a file with a comment in Windows-1252 keeps its bytes, and the change goes to the audit log', async () => {
+  const a = workerWith('a', 0o644)
+  const saved = Buffer.from(`# caf\xE9\n${clusters}`, 'latin1')
+  fs.writeFileSync(a.file, saved)
+  await a.move('h3')
+  expect([await a.where(), fs.readFileSync(a.file)]).toEqual(['h3', saved])
+})
+
 test('a writable copy gets the change of another worker with its own next one', async () => {
   const [a, b] = [workerWith('a', 0o644), workerWith('b', 0o644)]
   await a.move('h3')
