@@ -11,7 +11,6 @@ import type { Program, Step } from '../dsl/program/program.ts'
 import { problemAt, type Range, sortProblems } from '../dsl/yaml/source.ts'
 import { childOf, entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../dsl/yaml/yaml-node.ts'
 import { failureWord } from './answers.ts'
-import { currentName } from './former-steps.ts'
 import { partial } from './partial-schema.ts'
 import { textPatternProblem } from './text-pattern.ts'
 import type { TestFile } from './read-tests.ts'
@@ -128,7 +127,7 @@ const actionOf = (step: Step): string | undefined =>
 
 /** Returns the steps with this name. Reports a problem if there are none. */
 function stepsNamed(check: Check, name: string, range: Range): readonly Step[] {
-  const wanted = withoutIterations(currentName(name, check.program))
+  const wanted = withoutIterations(name)
   const steps = check.steps.filter(({ key }) => key.endsWith(wanted) && matchesStep(wanted, key))
   if (steps.length > 0) return steps
   // Steps without an explicit ID have a generated one.

@@ -12,7 +12,6 @@ import type { Test, TestFile } from './read-tests.ts'
 import { matchesText } from './text-pattern.ts'
 import { matchesStep } from './step-names.ts'
 import { type ExpectedWait, waitSchema } from './test-schema.ts'
-import { withoutAdded } from './former-steps.ts'
 
 /** An expectation that the run did not meet. */
 export interface UnmetExpectation {
@@ -38,8 +37,8 @@ export function judge(
     end: endDiff(expected.end, run),
     code: codeDiff(expected.code, run.code),
     message: messageDiff(expected.message, run),
-    calls: expected.calls && callsDiff(expected.calls, withoutAdded(run.calls, expected.calls)),
-    changes: expected.changes && callsDiff(expected.changes, withoutAdded(changes, expected.changes)),
+    calls: expected.calls && callsDiff(expected.calls, run.calls),
+    changes: expected.changes && callsDiff(expected.changes, changes),
     includes: includesDiff(expected.includes ?? [], run),
     never: neverDiff(expected.never ?? [], run),
     waits: expected.waits && waitsDiff(expected.waits, run.waits),

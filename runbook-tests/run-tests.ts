@@ -2,7 +2,6 @@ import type { Program } from '../dsl/program/program.ts'
 import { parseDuration } from '../dsl/util/duration.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import { parseMoment } from '../dsl/util/moment.ts'
-import { renamerFor } from './former-steps.ts'
 import { judge, type UnmetExpectation } from './judge.ts'
 import { play, type PlayedRun } from './play.ts'
 import type { Test, TestFile } from './read-tests.ts'
@@ -27,18 +26,17 @@ export async function runTest(
   complete: CompleteOutput,
 ): Promise<TestResult> {
   const run = await playTest(file, test, program, complete)
-  const misses = judge(file, { ...test, expect: renamerFor(program).expect(test.expect) }, program, run)
+  const misses = judge(file, test, program, run)
   const hint = misses.length === 0 ? undefined : missingFieldHint(run)
   return { name: test.name, misses, ...(hint !== undefined && { hint }) }
 }
 
 export function playTest(file: TestFile, test: Test, program: Program, complete: CompleteOutput) {
-  const renamed = renamerFor(program)
   const script = {
     inputs: { ...file.inputs, ...test.inputs },
     inventories: [file.inventory, test.inventory],
-    given: [renamed.given(file.given), renamed.given(test.given)] as const,
-    decide: test.decide.map(renamed.decision).map(decisionOf),
+    given: [file.given, test.given] as const,
+    decide: test.decide.map(decisionOf),
     startMs: parseMoment(test.startsAt ?? file.startsAt ?? defaultStart),
   }
   return play(program, script, complete)

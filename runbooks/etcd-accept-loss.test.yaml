@@ -12,6 +12,7 @@ given:
       timeline: c1a5
       served: { host: host-1, revision: 4 }
       copies: [{ kind: member, host: host-2, memberId: a2, lost: true }]
+    workHost: ''
   timeline.begin: { timeline: c1a5-1 }
   etcd.backup: { host: host-9, path: /backups/b1 }
 

@@ -23,6 +23,7 @@ tests:
         - hosts.file
         - haproxy.backends
         - kube.apiserver
+        - patroni.hosts
         - prometheus.targets
       never: [etcd.member.plan]
       outputs: { member: etcd-4, id: a4, host: host-4, voters: 4, margin: 1, revision: 100 }

@@ -67,7 +67,7 @@ steps:
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true, orOnMember: true }
-  - if: has(steps.destination.otherVersion) && steps.destination.otherVersion
+  - if: steps.destination.otherVersion
     call: etcd.match-version
   - id: add
     name: '${{ inputs.name }}: add as a learner'

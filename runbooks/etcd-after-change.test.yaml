@@ -9,6 +9,7 @@ tests:
         - hosts.file: { cluster: demo }
         - haproxy.backends: { cluster: demo }
         - kube.apiserver: { cluster: demo }
+        - patroni.hosts: { cluster: demo }
         - prometheus.targets: { cluster: demo }
       notices: []
 

@@ -5,8 +5,11 @@ given:
   backup.list:
     newest: { host: host-2, path: /backups/b1, state: sound }
     backups: [{ host: host-2, path: /backups/b1, sha256: ab12, takenAt: '2025-12-31T12:00:00Z', state: sound }]
-  snapshot.distribute: { paths: { host-4: /var/tmp/b1 }, sha256: ab12 }
-  backup.drill: { ok: true, revision: 900, keys: 40, kvHash: '77', sampled: 40, notCompared: [], version: 3.6.16 }
+    continuous: false
+  snapshot.distribute: { paths: { host-4: /var/tmp/b1 }, sha256: ab12, unknown: [], backups: [] }
+  backup.drill:
+    { ok: true, revision: 900, keys: 40, kvHash: '77', sampled: 40, notCompared: [], version: 3.6.16, needs: [] }
+  backup.point: { changesPath: '' }
 
 tests:
   - name: the backup is restored, and its copy removed

@@ -16,10 +16,13 @@ given:
     differing: []
     encrypted: true
     takenAt: '2026-01-01T00:00:00Z'
+    copies: []
+    missed: []
   backup.list:
     backups:
       - { path: /srv/etcd/demo/0001, sha256: aa11, state: sound }
       - { path: /srv/etcd/demo/0000, sha256: bb22, state: sound }
+  backup.prune: { problems: [] }
 
 tests:
   - name: takes one, finds it again, and lets old ones go

@@ -30,6 +30,7 @@ tests:
         - hosts.file
         - haproxy.backends
         - kube.apiserver
+        - patroni.hosts
         - prometheus.targets
       never: [etcd.bootstrap.dns]
       outputs: { leader: etcd-1, voters: 1, version: 3.6.16, agree: true, token: t1, initialCluster: the list }

@@ -3,10 +3,10 @@ inputs: { cluster: demo, time: 10m }
 
 given:
   backup.list: { workHost: worker }
-  backup.point: { host: '@offsite', path: b1.age, revision: 900 }
-  snapshot.distribute: { paths: { worker: /var/lib/quorate/b1 }, sha256: ab12 }
+  backup.point: { host: '@offsite', path: b1.age, revision: 900, changesPath: '', text: '', problems: [] }
+  snapshot.distribute: { paths: { worker: /var/lib/quorate/b1 }, sha256: ab12, backups: [] }
   snapshot.verify: { ok: true, revision: 800 }
-  changes.apply: { path: /var/lib/quorate/later, keys: 40 }
+  changes.apply: { path: /var/lib/quorate/later, keys: 40, refusesLogin: false, point: { path: '' } }
   snapshot.export:
     {
       path: /var/lib/quorate/e.db,

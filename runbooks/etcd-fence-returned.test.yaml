@@ -1,6 +1,8 @@
 # yaml-language-server: $schema=../docs/runbook-test.schema.json
 inputs: { cluster: demo }
 
+given:
+  inventory.leftOut: { written: [], damagedFences: [], uncheckedFences: [] }
 tests:
   - name: what is back is stopped before it is fenced, and its data set aside
     given:
@@ -19,6 +21,7 @@ tests:
           hosts.file,
           haproxy.backends,
           kube.apiserver,
+          patroni.hosts,
           prometheus.targets,
         ]
       outputs: { fenced: [host-2], away: [host-3] }

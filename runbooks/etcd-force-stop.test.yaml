@@ -9,6 +9,7 @@ given:
       - { host: host-1, member: etcd-1, reachable: true, service: running }
       - { host: host-2, member: etcd-2, reachable: true, service: stopped }
       - { host: host-3, member: etcd-3, reachable: false, service: unknown }
+    history: { copies: [] }
   service.stopServing: { backups: ['host-1:/b1'] }
 
 tests:

@@ -12,6 +12,9 @@ given:
     advice: [Start etcd-3.]
     runbooks: [etcd-start-members]
     next: { runbook: etcd-start-members }
+    warnings: []
+    findings: []
+    history: { copies: [] }
 
 tests:
   - name: it reports what the survey found

@@ -7,10 +7,12 @@ given:
   etcd.maintenance.plan:
     advice: [Compact more often.]
     members:
-      - { name: etcd-3, worth: false, why: too little, dbSizeBytes: 1024, quotaBytes: 0 }
-      - { name: etcd-2, worth: true, dbSizeBytes: 1024, quotaBytes: 0 }
-      - { name: etcd-1, worth: true, dbSizeBytes: 1024, quotaBytes: 4096 }
-  etcd.defragment: { freedBytes: 1024, beforeBytes: 2048, tookMs: 1000 }
+      - { name: etcd-3, worth: false, why: too little }
+      - { name: etcd-2, worth: true }
+      - { name: etcd-1, worth: true }
+    databases: ['etcd-3: 1 KiB']
+  etcd.defragment: { freedBytes: 1024, text: 1 KiB of 2 KiB freed in 1s }
+  etcd.maintenance.estimate: { unmeasured: [], forecast: [] }
 
 tests:
   - name: members are defragmented where it is worth it, the leader after it has handed over
@@ -23,11 +25,11 @@ tests:
         - etcd.defragment: { member: etcd-1, outage: false }
       outputs:
         freedBytes: 2048
-        freed: ['etcd-2: 1 KiB of 2 KiB given back in 1s', 'etcd-1: 1 KiB of 2 KiB given back in 1s']
+        freed: ['etcd-2: 1 KiB of 2 KiB freed in 1s', 'etcd-1: 1 KiB of 2 KiB freed in 1s']
         left: ['etcd-3: too little']
         compactedTo: 90
         wasFull: false
-        databases: ['etcd-3: 1 KiB', 'etcd-2: 1 KiB', 'etcd-1: 1 KiB of a quota of 4 KiB']
+        databases: ['etcd-3: 1 KiB']
         advice: [Compact more often.]
         backup: /backup.db
         backupHost: host-2

@@ -11,7 +11,7 @@ given:
       - { member: etcd-1, from: host-1, host: host-5, text: second }
   etcd.destination.check: { problems: [], otherVersion: false }
   etcd.backup: { path: /backup.db, host: host-3 }
-  dir.copy: { bytesSent: 1 }
+  dir.copy: { bytesSent: 1, snapshot: { path: '' } }
   dir.setAside: { path: /data.aside }
   # The etcd-migrate-node tests cover the steps of a move. Here, each member is reported down, then on its new host.
   joined: { members: [host: host-5, host: host-4, {}] }

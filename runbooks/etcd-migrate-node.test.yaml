@@ -9,9 +9,10 @@ given:
     - members: [{}, { host: host-4 }, {}]
   etcd.destination.check: { problems: [], otherVersion: false }
   etcd.backup: { host: host-3, path: /backups/b1 }
-  dir.copy: { bytesSent: 100 }
+  dir.copy: { bytesSent: 100, snapshot: { path: '' } }
   dir.setAside: { path: /var/lib/etcd.old }
   dir.same: { identical: true }
+  service.status: { stopped: true }
 
 tests:
   - name: a follower moves with its data, and everything that depends on it is updated

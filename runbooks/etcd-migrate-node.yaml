@@ -56,7 +56,7 @@ steps:
         - { kind: undo, text: 'To undo a finished move, move the member back.' }
   - call: etcd.retire-endpoint
     with: { clients: '${{ steps.clients }}' }
-  - if: has(steps.destination.otherVersion) && steps.destination.otherVersion
+  - if: steps.destination.otherVersion
     call: etcd.match-version
   - id: warm # A copy of a running member may be inconsistent. It only speeds up the final sync after the stop.
     name: '${{ inputs.member }}: pre-copy the data directory'

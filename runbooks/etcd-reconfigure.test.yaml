@@ -9,6 +9,9 @@ given:
     order:
       - { name: etcd-2, host: host-2, id: '2222222222222222' }
       - { name: etcd-1, host: host-1, id: '1111111111111111' }
+    consequences: []
+    stopsWrites: false
+    byKubeadm: false
 
 tests:
   - name: every host tries the settings, then the members change one at a time, the leader last

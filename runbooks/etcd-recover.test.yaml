@@ -41,6 +41,7 @@ given:
   snapshot.verify: { ok: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }
+  recover.recheck: { problems: [], withData: [] }
 
 tests:
   - name: starts the members that have their data, once somebody has approved it
@@ -112,7 +113,7 @@ tests:
     expect:
       end: waiting
       waits: [{ at: restore/consent, message: '/Two of three.*restore all members from/' }]
-      changes: [snapshot.distribute, etcd.restore.stage]
+      changes: [snapshot.distribute, leases.replace, etcd.restore.stage]
 
   - name: so is a survivor's data, for which the survivor must stop
     inputs: { way: survivor }

@@ -44,7 +44,6 @@ checks:
     with: { choice: '${{ steps.choice }}' }
   - id: question
     uses: recover.question
-    with: { canReplaceLeases: true }
 
 steps:
   - if: steps.choice.way == "start" || !inputs.prepare # Otherwise etcd.prepare-restore asks for approval.

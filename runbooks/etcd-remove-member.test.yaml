@@ -23,6 +23,7 @@ tests:
         - hosts.file
         - haproxy.backends
         - kube.apiserver
+        - patroni.hosts
         - prometheus.targets
       outputs: { member: etcd-4, id: a4, host: host-4, setAside: /data.aside, fenced: true, voters: 3, margin: 1 }
 

@@ -107,7 +107,7 @@ steps:
   - name: announce the new client endpoints
     if: steps.clients.consequences.exists(c, c.code == "no-endpoint-remains")
     notify: { message: '${{ inputs.cluster }}: ${{ steps.clients.notice }}' }
-  - if: has(steps.check.otherVersion) && steps.check.otherVersion
+  - if: steps.check.otherVersion
     call: etcd.match-version
   - id: backup
     uses: etcd.backup

@@ -3,7 +3,7 @@ inputs: { cluster: demo, prefix: config/, time: 10m }
 
 given:
   etcd.inspect: { members: [{ isLeader: true }, {}, {}] }
-  keys.locate: { inHistory: true, point: { revision: 90, text: The history. } }
+  keys.locate: { inHistory: true, point: { revision: 90, text: The history., ownership: own }, workHost: '' }
   snapshot.distribute: { paths: { host-2: /tmp/s } }
   keys.stage:
     path: /keys/run.json
@@ -27,7 +27,11 @@ tests:
         undo: quorate run etcd-undo-keys --cluster demo --input host=host-2 --input path=/keys/run.json
 
   - name: or from a backup, whose copy is removed before the question
-    given: { keys.locate: { inHistory: false, point: { host: '@offsite', path: b1.db, text: A backup. } } }
+    given:
+      {
+        keys.locate:
+          { inHistory: false, point: { host: '@offsite', path: b1.db, revision: 90, text: A backup., ownership: own } },
+      }
     decide: [approve]
     expect:
       changes:

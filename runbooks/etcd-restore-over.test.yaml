@@ -24,10 +24,12 @@ given:
     at: { etcd-1: host-1 }
     initialCluster: all
   snapshot.distribute:
-    { paths: { host-1: /tmp/s1 }, sha256: aa11, backups: [{ sha256: aa11, revision: 100, keys: 40 }] }
+    { paths: { host-1: /tmp/s1 }, sha256: aa11, backups: [{ sha256: aa11, revision: 100, keys: 40 }], hashed: true }
   snapshot.verify: { ok: true, revision: 100, storageVersion: 3.6.0 }
   etcd.backup: { host: host-9, path: /backups/now }
   etcd.keys.count: { keys: 40 }
+  timeline.begin: { beganAt: '' }
+  recover.recheck: { problems: [] }
 
 tests:
   - name: one question names the data that is given up, and the cluster is backed up and stopped first

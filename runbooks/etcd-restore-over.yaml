@@ -79,7 +79,6 @@ checks:
     with: { choice: '${{ steps.choice }}' }
   - id: question
     uses: recover.question
-    with: { canReplaceLeases: true }
 
 steps:
   - phase: Ask for approval, then back up and stop the wrong data

@@ -32,11 +32,14 @@ given:
     initialCluster: all-three
     token: fresh
     at: { etcd-1: host-1, etcd-2: host-2, etcd-3: host-4 }
-  snapshot.distribute: { paths: { host-1: /tmp/s1, host-2: /tmp/s2, host-4: /tmp/s4 }, sha256: aa11 }
+  snapshot.distribute: { paths: { host-1: /tmp/s1, host-2: /tmp/s2, host-4: /tmp/s4 }, sha256: aa11, hashed: true }
   snapshot.verify: { ok: true, revision: 100, totalKey: 41, storageVersion: 3.6.0 }
   etcd.inspect: { revision: 1000000100, members: [{}, {}, { host: host-4 }] }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }
+  changes.apply: { point: { path: '' }, refusesLogin: false }
+  recover.recheck: { problems: [], withData: [] }
+  backup.point: { changesPath: '' }
 
 tests:
   - name: old members are fenced, then all are restored from the newest backup and start together

@@ -41,8 +41,9 @@ given:
   etcd.inspect: { members: [{}, {}] }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }
-  etcd.destination.check: { problems: [] }
+  etcd.destination.check: { problems: [], otherVersion: false }
   etcd.member.add: { id: '2222222222222222', initialCluster: both }
+  recover.recheck: { problems: [], withData: [] }
 
 tests:
   - name: the members are fenced, and a copy of the longest log becomes a new cluster

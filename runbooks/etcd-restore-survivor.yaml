@@ -92,7 +92,7 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
     steps:
       - id: first # If the policy would ask about stopping the survivor, ask about the whole recovery instead.
         steps:
-          - { id: expected, uses: recover.question, with: { canReplaceLeases: true } }
+          - { id: expected, uses: recover.question }
           - call: etcd.ask-recovery
             with: { question: '${{ steps.expected }}', whenRequired: disruption }
       - id: survivor
@@ -101,7 +101,7 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
           chosen: ${{ steps.survivor }}
       - id: usable
         uses: recover.question
-        with: { canReplaceLeases: true, choice: '${{ vars.chosen }}' }
+        with: { choice: '${{ vars.chosen }}' }
       - set: { leases: '${{ steps.usable.replaced }}' }
       - if: steps.usable.replacesLeases
         steps:
@@ -117,7 +117,6 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
       - id: question
         uses: recover.question
         with:
-          canReplaceLeases: true
           replaced: ${{ vars.leases }}
           choice: ${{ vars.chosen }}
       - call: etcd.ask-recovery

@@ -17,14 +17,26 @@ given:
     token: fresh
     at: { etcd-1: host-1 }
     initialCluster: all
-  backup.point: { host: '@offsite', path: b1.db, clusterId: c1a5, changesPath: c, revision: 150, text: That state. }
+  backup.point:
+    {
+      host: '@offsite',
+      path: b1.db,
+      clusterId: c1a5,
+      changesPath: c,
+      revision: 150,
+      text: That state.,
+      ownership: own,
+      wholeUntil: '',
+    }
   snapshot.distribute:
     { paths: { host-1: /tmp/s1 }, sha256: aa11, backups: [{ sha256: aa11, revision: 150, keys: 40 }] }
   snapshot.verify: { ok: true, revision: 100, storageVersion: 3.6.0 }
-  changes.apply: { path: /tmp/later, keys: 40 }
+  changes.apply: { path: /tmp/later, keys: 40, point: { path: '' }, refusesLogin: false }
   keys.since: { revision: 170, created: 3, changed: 2, older: 35, names: ['"a"'] }
   etcd.backup: { host: host-9, path: /backups/now, revision: 170 }
   etcd.keys.count: { keys: 40 }
+  timeline.begin: { beganAt: '' }
+  recover.recheck: { problems: [], withData: [] }
 
 tests:
   - name: the state is made before the question, and the cluster stops after a backup

@@ -7,8 +7,25 @@ given:
     moves: []
     etcd: { quorumLives: 'yes', byName: { etcd-1: { id: a1 }, etcd-2: { id: a2 } } }
     hosts:
-      - { host: host-1, member: etcd-1, memberId: a1, reachable: true, service: running, fenced: false }
-      - { host: host-2, member: etcd-2, memberId: a2, reachable: true, service: stopped, fenced: false }
+      - {
+          host: host-1,
+          member: etcd-1,
+          memberId: a1,
+          reachable: true,
+          service: running,
+          fenced: false,
+          fenceDamaged: false,
+        }
+      - {
+          host: host-2,
+          member: etcd-2,
+          memberId: a2,
+          reachable: true,
+          service: stopped,
+          fenced: false,
+          fenceDamaged: false,
+        }
+    history: { copies: [] }
   service.start: { state: running }
 
 tests:
@@ -43,7 +60,18 @@ tests:
   - name: the data of another member is not started
     given:
       etcd.survey:
-        hosts: [{ host: host-2, member: etcd-2, memberId: ff, reachable: true, service: stopped }]
+        hosts:
+          [
+            {
+              host: host-2,
+              member: etcd-2,
+              memberId: ff,
+              reachable: true,
+              service: stopped,
+              fenced: false,
+              fenceDamaged: false,
+            },
+          ]
     expect: { end: failed, message: does not have its member's data, changes: [] }
 
   - name: nor that of a member between two hosts
@@ -57,7 +85,11 @@ tests:
     expect: { end: failed, message: Could not confirm that demo has quorum, changes: [] }
 
   - name: it says so if no member is stopped
-    given: { etcd.survey: { hosts: [{ host: host-1, member: etcd-1, service: running }] } }
+    given:
+      {
+        etcd.survey:
+          { hosts: [{ host: host-1, member: etcd-1, service: running, fenced: false, fenceDamaged: false }] },
+      }
     expect: { end: failed, message: is known to be stopped, changes: [] }
 
   - name: a host that does not answer is refused

@@ -31,7 +31,7 @@ checks:
         ${{ steps.before.hosts.filter(h, h.member != '' &&
         (inputs.members.size() == 0 ? h.service in ['stopped', 'restarting'] : h.member in inputs.members)) }}
   - set:
-      fenced: ${{ vars.hosts.map(h, (has(h.fenced) && h.fenced) || (has(h.fenceDamaged) && h.fenceDamaged), h.host) }}
+      fenced: ${{ vars.hosts.map(h, h.fenced || h.fenceDamaged, h.host) }}
   - name: the members can be started
     assert:
       - that: steps.before.etcd.quorumLives == "yes"

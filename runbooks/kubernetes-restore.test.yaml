@@ -50,12 +50,14 @@ given:
     apiServersReady: true
     complete: true
   kubernetes.pods: { pods: [], nodes: [node-1], unknown: [] }
-  kubernetes.lost: { objects: [], more: 0, from: '', why: No host has data. }
+  kubernetes.lost: { objects: [], more: 0, from: '', why: No host has data., revived: [], moreRevived: 0 }
   kubernetes.pods.unknown: { pods: [], nodes: [node-9], why: '' }
+  changes.apply: { point: { path: '' }, refusesLogin: false }
+  recover.recheck: { problems: [], withData: [] }
 
 tests:
   - name: restores the snapshot beside the data before it asks
-    expect: { end: waiting, changes: [snapshot.distribute, etcd.restore.stage], waits: [consent] }
+    expect: { end: waiting, changes: [snapshot.distribute, leases.replace, etcd.restore.stage], waits: [consent] }
 
   - name: the changes of the continuous backup are added first
     given:
@@ -99,7 +101,8 @@ tests:
     expect:
       end: rolledBack
       message: 'rejected by ada: host-2 comes back at nine'
-      changes: [snapshot.distribute, etcd.restore.stage, snapshot.discard, snapshot.discard]
+      changes:
+        [snapshot.distribute, leases.replace, etcd.restore.stage, snapshot.discard, snapshot.discard, snapshot.discard]
 
   - name: is for a cluster that has lost its quorum
     given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: '' } }

@@ -105,7 +105,6 @@ steps:
     steps:
       - id: question
         uses: recover.question
-        with: { canReplaceLeases: true }
       - call: etcd.ask-recovery
         with:
           question: ${{ steps.question }}
@@ -160,8 +159,8 @@ outputs:
   alarm: ${{ vars.alarm }}
   lostObjects: ${{ steps.back.lost.objects }}
   moreObjects: ${{ steps.back.lost.more }}
-  revivedObjects: '${{ has(steps.back.lost.revived) ? steps.back.lost.revived : [] }}'
-  moreRevived: '${{ has(steps.back.lost.moreRevived) ? steps.back.lost.moreRevived : 0 }}'
+  revivedObjects: ${{ steps.back.lost.revived }}
+  moreRevived: ${{ steps.back.lost.moreRevived }}
   unknownPods: ${{ steps.back.unknown.pods }}
   otherNodes: '${{ steps.back.unknown.why == "" ? steps.back.unknown.nodes : ["(unknown)"] }}'
   notKnown: >-

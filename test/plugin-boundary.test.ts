@@ -14,8 +14,6 @@ const inPlugin = new RegExp(`^\\w+/(${names})/`)
 const exceptions = [
   /^(dsl|dsl\/inventory|activities|audit|cli)\/plugins\.ts$/,
   /^(lab|cli\/demo|cli\/commands\/lab)\/|^cli\/(commands\/(demo|up)|stack\/lab)\.ts$/,
-  // Reads the step names in tests of released runbooks.
-  /^runbook-tests\/former-steps\.ts$/,
 ]
 
 const engine = Object.keys(rules)

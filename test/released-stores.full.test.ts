@@ -10,7 +10,7 @@ import {
   symlinkSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import { catalogue } from '../activities/catalogue.ts'
 import { readStaged } from '../activities/etcd/recovery/keys/staged.ts'
@@ -43,10 +43,7 @@ let directory: string
 const file = (name: string): string => join(directory, name)
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'quorate-released-'))
-  cpSync(join(__dirname, 'released'), directory, {
-    recursive: true,
-    filter: (path) => basename(path) !== 'runbooks',
-  })
+  cpSync(join(__dirname, 'released'), directory, { recursive: true })
   // Git does not store this mode.
   chmodSync(file('seal.pem'), 0o600)
 })

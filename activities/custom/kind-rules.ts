@@ -1,4 +1,4 @@
-import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
+import { type MemberStatus, reasonsText } from '../../dsl/inventory/member-status.ts'
 import { leaderProblem, leadersIn, type SafetyRule, standingUnder } from '../../dsl/inventory/safety-rule.ts'
 import type { Refusal } from '../engine/action/kind.ts'
 
@@ -17,7 +17,7 @@ export function refusalsByRule(
       'health',
       target.serves !== 'no' &&
         unwell.length > 0 &&
-        `all other members must be healthy, but ${whys(unwell)}.`,
+        `all other members must be healthy, but ${reasonsText(unwell)}.`,
     ],
     ['leader', isDivided && leaderProblem(rule, seen)],
     ['quorum', whyTooFew(rule, seen, target)],
@@ -52,8 +52,7 @@ export function refusalsOfRecovery(rule: SafetyRule, seen: readonly MemberStatus
   if (standingUnder(rule, atBest).margin < 0) return []
   const wayOut =
     'An unhealthy member may still be running. If you are certain that these members are not serving clients, start the run with --override quorum.'
-  return [{ guard: 'quorum', why: `${whys(seen.filter(({ serves }) => serves === 'unknown'))}. ${wayOut}` }]
+  return [
+    { guard: 'quorum', why: `${reasonsText(seen.filter(({ serves }) => serves === 'unknown'))}. ${wayOut}` },
+  ]
 }
-
-export const whys = (members: readonly Pick<MemberStatus, 'why'>[]): string =>
-  members.map(({ why }) => why.replace(/\.$/, '')).join('; ')

@@ -67,7 +67,7 @@ import { recoverRecheck } from './recovery/restore/recheck.ts'
 import { stageSnapshot } from './recovery/restore/restore-stage.ts'
 import { restoreSnapshot } from './recovery/restore/restore.ts'
 import { snapshotDistribute, snapshotDiscard } from './recovery/restore/snapshot-distribute.ts'
-import { snapshotVerify, snapshotFits } from './recovery/restore/snapshot-verify.ts'
+import { snapshotVerify } from './recovery/restore/snapshot-verify.ts'
 import { serviceStopServing } from './recovery/restore/stop-serving.ts'
 import { serviceStopTogether } from './recovery/restore/stop-together.ts'
 import { survivorTry, survivorForce } from './recovery/restore/survivor.ts'
@@ -83,7 +83,6 @@ import { serviceJoin } from './operations/service/join.ts'
 import { serviceRestart } from './operations/service/restart.ts'
 import { recoverSurvey } from './recovery/survey/recover-survey.ts'
 import { survey } from './diagnosis/report/survey.ts'
-import { binaryCheck } from './operations/upgrade/check.ts'
 import { logRenew } from './operations/upgrade/log-renew.ts'
 import { binaryMatch } from './config/binaries/match.ts'
 import { binaryStage } from './config/binaries/stage.ts'
@@ -144,7 +143,6 @@ export const etcdActions: readonly Action[] = [
   keysUndo,
   keysDiscard,
   snapshotVerify,
-  snapshotFits,
   snapshotDistribute,
   snapshotDiscard,
   snapshotExport,
@@ -177,7 +175,6 @@ export const etcdActions: readonly Action[] = [
   binarySwitch,
   binaryMatch,
   binaryRestore,
-  binaryCheck,
   upgradeCheck,
   downgradeCheck,
   downgrade,

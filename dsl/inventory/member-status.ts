@@ -96,3 +96,7 @@ function onlyStatus(member: Reported): MemberStatus {
   const since = typeof unreachableSinceMs === 'number' && { unreachableSinceMs }
   return { name, host, reachable, serves, healthy, why, isLeader, isLearner, version, lag, ...since }
 }
+
+/** Joins the reasons why members are unhealthy into one clause. */
+export const reasonsText = (members: readonly Pick<MemberStatus, 'why'>[]): string =>
+  members.map(({ why }) => why.replace(/\.$/, '')).join('; ')

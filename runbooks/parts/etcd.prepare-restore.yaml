@@ -16,7 +16,7 @@ steps:
   - id: first # If the policy would ask about the preparation, ask about the whole recovery instead.
     steps:
       - set: { choice: '${{ inputs.choice }}', point: '${{ inputs.choice.point }}', refusesLogin: false }
-      - { id: expected, uses: recover.question, with: { canReplaceLeases: true } }
+      - { id: expected, uses: recover.question }
       - call: etcd.ask-recovery
         with:
           question: ${{ steps.expected }}
@@ -62,7 +62,7 @@ steps:
               compare: ${{ inputs.choice.compare }}
               planes: ${{ inputs.choice.planes }}
           - set: { choice: '${{ steps.rechosen }}', point: '${{ steps.rechosen.point }}' }
-          - { id: revised, uses: recover.question, with: { canReplaceLeases: true } }
+          - { id: revised, uses: recover.question }
           - { if: vars.asksEarly, call: etcd.ask-early, with: { question: '${{ steps.revised }}' } }
       - if: vars.point.path != "" && vars.point.changesPath == "" && !inputs.choice.planned # More changes may be available.
         steps:
@@ -116,7 +116,6 @@ steps:
       - id: usable # This refuses a snapshot that failed verification.
         uses: recover.question
         with:
-          canReplaceLeases: true
           point: ${{ vars.point }}
           sent: ${{ steps.sent }}
           snapshot: ${{ steps.snapshot }}
@@ -134,7 +133,6 @@ steps:
       - id: question
         uses: recover.question
         with:
-          canReplaceLeases: true
           replaced: ${{ vars.replaced }}
           sent: ${{ steps.sent }}
           snapshot: ${{ steps.snapshot }}

@@ -20,7 +20,7 @@ steps:
       - id: booted
         uses: service.status
       - assert:
-          - that: '!has(steps.booted.stopped) || steps.booted.stopped'
+          - that: steps.booted.stopped
             else: >-
               etcd has started on ${{ inputs.to }}, for example after a reboot, so the data on ${{ inputs.from }} may be
               stale. Retry to finish the move.

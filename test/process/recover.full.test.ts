@@ -2,6 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import { asJson } from '../../activities/common/as-json.ts'
+import { blankOf } from '../../activities/common/blank.ts'
+import { recoveryChoice } from '../../activities/etcd/recovery/restore/choice.ts'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { createEtcdClient } from '../../lab/etcd-client.ts'
 import { eventually } from '../support/until.ts'
@@ -63,7 +66,8 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
         path: '/tmp/none.db',
         initialCluster: 'etcd-1=http://x:1',
       }
-      await expect(at.act('recover.plan')).rejects.toThrow(message)
+      const choice = asJson(blankOf(recoveryChoice, { cluster: 'demo', way: 'snapshot' }))
+      await expect(at.act('recover.plan', { choice })).rejects.toThrow(message)
       await expect(at.act('etcd.restore', member, lost)).rejects.toThrow(message)
       await expect(at.act('survivor.try', { host: 'h1' })).rejects.toThrow(message)
       await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(message)

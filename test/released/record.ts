@@ -27,7 +27,7 @@ import { releases } from '../versions.mjs'
 const commit = releases.at(-1) ?? ''
 const samples = join(__dirname, commit)
 
-test('record its surface, histories, audit log, backups and jobs', async () => {
+test('record its histories, audit log, backups and jobs', async () => {
   const world = await startReleasedWorld()
   const env = { ...process.env, ...world.environment, QUORATE_BY: 'ada' }
   const node = (...words: readonly string[]) =>
@@ -35,7 +35,6 @@ test('record its surface, histories, audit log, backups and jobs', async () => {
   const quorate = (...words: readonly string[]) => node(join(lastRelease, 'cli/bootstrap.mjs'), ...words)
   try {
     mkdirSync(samples, { recursive: true })
-    writeFileSync(join(samples, 'surface.txt.gz'), gzipSync(node('test/surface/read.mjs', lastRelease)))
 
     const parked = await Promise.all([parkRecovery(world), parkIncident(world), parkContinuousBackup(world)])
     await recordHistories(world, 'open')

@@ -246,7 +246,7 @@ describe('manual work', () => {
         offers: ['confirm', 'reject', 'abort'],
       },
     ])
-    expect(said).toContain('Taken back: swap the disk.')
+    expect(said).toContain('Undone: swap the disk.')
   })
 
   test('in a rollback can be rejected and repeated, or aborted', async () => {

@@ -465,5 +465,4 @@ const noReturnReason = ({ noReturn }: Step, { scope }: StepContext): string =>
 /** True if a retry would fail again. An `assert` or a call only reads earlier results, which do not change. */
 const failsAgain = ({ kind }: Step): boolean => kind === 'assert' || kind === 'call'
 const whyNoRetry = 'a retry would fail in the same way; fix the cause and start a new run'
-/** Runbook tests from earlier releases match "nothing was done" and "nothing to roll back". See `test/released/`. */
 const nothingToUndo = 'nothing was done that can be undone, so there is nothing to roll back'

@@ -341,7 +341,7 @@ describe('the point of no return', () => {
     const { end, world } = await play(crossing(), { answers: { last: ['failed'] }, decide: () => 'rollback' })
     expect(world.called).toEqual(['stop', 'cross', 'next', 'last', 'next/undo/back'])
     expect(said(end)).toBe(
-      'Rolled back by ada after "finish" failed: last failed. Taken back: next. Completed and left in place: stop; cross. ' +
+      'Rolled back by ada after "finish" failed: last failed. Undone: next. Completed and left in place: stop; cross. ' +
         'Possibly incomplete: finish. Earlier steps could not be rolled back: the old data is stale.',
     )
   })
@@ -484,7 +484,7 @@ describe('a rollback', () => {
     expect([end.kind, world.called.at(-1)]).toEqual(['rolledBack', 'stop/undo/start'])
   })
 
-  test('a step with a skipped undo step is not listed as taken back', async () => {
+  test('a step with a skipped undo step is not listed as undone', async () => {
     const { end } = await play(guarded({ skippable: true }), {
       answers: {
         last: ['failed'],
@@ -493,11 +493,11 @@ describe('a rollback', () => {
       },
       decide: (_waiting, number) => (number === 1 ? 'rollback' : 'skip'),
     })
-    expect(said(end)).toContain('Taken back: run.')
+    expect(said(end)).toContain('Undone: run.')
     expect(said(end)).toMatch(/Possibly incomplete: .*stop/)
   })
 
-  test('aborted in the middle, it lists what was taken back and what was not', async () => {
+  test('aborted in the middle, it lists what was undone and what was not', async () => {
     const { end } = await play(guarded(), {
       answers: {
         last: ['failed'],
@@ -507,7 +507,7 @@ describe('a rollback', () => {
       decide: (_waiting, number) => (number === 1 ? 'rollback' : 'abort'),
     })
     expect(said(end)).toBe(
-      'Aborted by ada at "start", which had failed: stop/undo/start failed. Taken back: run. ' +
+      'Aborted by ada at "start", which had failed: stop/undo/start failed. Undone: run. ' +
         'Completed and left in place: stop. Possibly incomplete: finish; start.',
     )
   })

@@ -53,8 +53,7 @@ function cause(end: Exclude<RunEnd, { kind: 'done' }>): string {
 function consequences({ done, unsure, undone }: Tally): readonly string[] {
   if (done.length + unsure.length + undone.length === 0) return ['Nothing was changed']
   return [
-    // Runbook tests from earlier releases match "Taken back: ". See `test/released/`.
-    ...(undone.length > 0 ? [`Taken back: ${namesText(undone)}`] : []),
+    ...(undone.length > 0 ? [`Undone: ${namesText(undone)}`] : []),
     ...(done.length > 0 ? [`Completed and left in place: ${namesText(done)}`] : []),
     ...(unsure.length > 0 ? [`Possibly incomplete: ${namesText(unsure)}`] : []),
   ]

@@ -119,7 +119,7 @@ describe('a run ends at once', () => {
 describe('how runs fail', () => {
   test.each([
     ['abort', 'RunAborted', /Aborted by ada \(enough\) at "do".*Completed and left in place: do more/],
-    ['rollback', 'RunRolledBack', /Rolled back by ada \(enough\).*Taken back: do more/],
+    ['rollback', 'RunRolledBack', /Rolled back by ada \(enough\).*Undone: do more/],
   ])('%s: the failure lists the changes that are in place', async (decision, type, message) => {
     world.offer(program('failing', [undoneBy(uses('a', 'do.more'), uses('u', 'undo')), uses('b', 'do')]))
     world.on('do', () => {

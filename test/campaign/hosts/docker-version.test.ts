@@ -51,10 +51,6 @@ describeOnHosts('the version on a host is that of the etcd that its service star
     await expect(acting.act('etcd.binary.switch', { host: 'dk', version: present })).rejects.toMatchObject(
       refused,
     )
-    expect(await acting.act('snapshot.fits', { host: 'dk', storageVersion: '3.6.0' })).toMatchObject({
-      ok: false,
-      etcdVersion: old,
-    })
     expect(await shell(lab, 'dk', 'docker ps --all --format {{.Names}}')).toBe('etcd')
   })
 

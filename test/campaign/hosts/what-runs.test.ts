@@ -84,15 +84,13 @@ describeOnHosts('settings of etcd in several places', () => {
   })
 
   test('an ignored variable is no problem, but a warning names its new name', async () => {
-    const [now, next] = ['3.6', '3.7'].map(
-      (minor) => lab.versions.find((each) => each.startsWith(minor)) ?? '',
-    )
-    for (const version of [now ?? '', next ?? ''])
-      expect(await act('etcd.binary.check', { host: 'h1', version })).toEqual({ staged: true, problems: [] })
+    const next = lab.versions.find((each) => each.startsWith('3.7')) ?? ''
     await act('etcd.settings.try', { host: 'h1', settings: { 'snapshot-count': '5000' } })
-    const check = (await act('etcd.upgrade.check', { version: next ?? '' })) as {
+    const check = (await act('etcd.upgrade.check', { version: next })) as {
       readonly warnings: string[]
+      readonly problems: string[]
     }
+    expect(check.problems.filter((each) => each.includes('does not accept'))).toEqual([])
     expect(check.warnings.filter((each) => each.includes('ignores'))).toEqual([
       expect.stringMatching(/^On h1, .*Use --watch-progress-notify-interval=5s instead\.$/),
       expect.stringMatching(/^On h2, /),

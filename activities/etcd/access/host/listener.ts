@@ -73,5 +73,14 @@ kill -0 "$pid" 2>/dev/null || { cat "$3.log" >&2; exit 1; }
 `
 
 /** Deletes the marker files, and waits up to 5 s for the listeners to delete their logs, which they do last. */
-const endScript = `n=0; for log in "$1"*.log; do rm -f "\${log%.log}"
-  while [ -e "$log" ] && [ "$n" -lt 100 ]; do sleep 0.05; n=$((n + 1)); done; rm -f "$log"; done`
+const endScript = `
+n=0
+for log in "$1"*.log; do
+  rm -f "\${log%.log}"
+  while [ -e "$log" ] && [ "$n" -lt 100 ]; do
+    sleep 0.05
+    n=$((n + 1))
+  done
+  rm -f "$log"
+done
+`

@@ -16,7 +16,6 @@ import {
   findPoint,
   type FoundPoint,
   latest,
-  noPoint,
   type PointSearch,
   type PointTarget,
   restorePoint,
@@ -60,7 +59,6 @@ export const backupPoint = defineAction({
   }),
   output: restorePoint,
   example: { cluster: 'demo', time: '2027-03-01T02:00:30Z' },
-  complete: (given) => ({ ...noPoint, ...given }),
   timeoutMs: 2 * 60 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async ({ cluster, verify, ...asked }, context) => {

@@ -47,7 +47,6 @@ export const backupPrune = defineAction({
       .describe('The destinations that were skipped or retain extra backups, each with the reason'),
   }),
   example: { cluster: 'demo' },
-  complete: (given) => ({ problems: [], ...given }),
   timeoutMs: 60 * 60_000,
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)

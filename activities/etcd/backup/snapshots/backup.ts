@@ -76,7 +76,6 @@ export const backup = defineAction({
       ),
   }),
   example: { cluster: 'demo', avoid: 'host-1' },
-  complete: (given) => ({ differing: [], copies: [], missed: [], ...given }),
   timeoutMs: 2 * 60 * 60_000,
   preconditions: [recipientsValid, loginReadable, backupSource, backupStore],
   copiesData: ({ cluster }) => ({ cluster, by: 'backup' }),

@@ -26,7 +26,6 @@ export const backupList = defineAction({
   }),
   example: { cluster: 'demo', verify: 1 },
   timeoutMs: 30 * 60_000,
-  complete: (given) => ({ continuous: false, workHost: '', ...given }),
   run: async ({ cluster: name, verify }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const found = await readRepository(context, cluster)

@@ -37,7 +37,6 @@ export const inventoryLeftOut = defineAction({
       .describe('Messages about writes that returned hosts accepted after forming their own quorum'),
   }),
   example: { cluster: 'demo' },
-  complete: (given) => ({ written: [], damagedFences: [], uncheckedFences: [], ...given }),
   timeoutMs: 30 * 60_000,
   run: async ({ cluster }, context) => {
     const { leftOut = [] } = clusterNamed(context.inventory, cluster)

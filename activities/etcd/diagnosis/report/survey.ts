@@ -15,7 +15,7 @@ import { withinTime } from '../../../common/within-time.ts'
 import { clusterHistory, noHistory } from '../../backup/history/copy.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { withHistory } from '../observe/history.ts'
-import { adviceFields, adviceOf, noStep } from '../../../engine/action/advice.ts'
+import { adviceFields, adviceOf } from '../../../engine/action/advice.ts'
 import { withExportedTimeline } from '../../backup/snapshots/exported.ts'
 import { findLagging } from '../../backup/continuous/chain-end.ts'
 
@@ -76,14 +76,6 @@ export const survey = defineAction({
   output: surveyed,
   example: { cluster: 'demo' },
   timeoutMs: 15 * 60_000,
-  complete: (given) => ({
-    workHost: '',
-    warnings: [],
-    findings: [],
-    history: noHistory,
-    next: noStep,
-    ...given,
-  }),
   run: async ({ cluster: name, hash, plan, inventory: setup }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const seen = await observeWithHistory({ cluster, context: askingEachHostOnce(context) }, { hash, setup })

@@ -61,7 +61,6 @@ export const copy = defineAction({
     ),
   }),
   example: { cluster: 'demo', from: 'host-1', to: 'host-4', exact: true },
-  complete: (given) => ({ snapshot: noneReceived, ...given }),
   timeoutMs: 4 * 60 * 60_000,
   preconditions: [logsAlike, sourceUsable, sourceClosed, targetUsable],
   run: async ({ cluster: name, from, to, exact, keepSnapshot }, context) => {

@@ -9,7 +9,6 @@ import { EtcdError, ifAnswered } from '../../access/client/errors.ts'
 import { minorOf } from '../../access/client/versions.ts'
 import { no, unknown, yes } from '../../../common/answer.ts'
 import { ActionError, UnknownOutcomeError } from '../../../common/failure.ts'
-import { numberOf } from '../../../common/given.ts'
 import { clusterNamed, hostOfMember } from '../../../common/look-up.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { readDisk } from '../../../host/inspect/disk.ts'
@@ -99,11 +98,6 @@ export const defragment = defineAction({
     done: z.boolean().describe('False if there was no space to reclaim, so the member was not defragmented'),
   }),
   example: { cluster: 'demo', member: 'etcd-2' },
-  // Runbook tests can omit this output.
-  complete: (given) => ({
-    text: freedText(numberOf(given['freedBytes']), numberOf(given['beforeBytes']), numberOf(given['tookMs'])),
-    ...given,
-  }),
   timeoutMs: 2 * 60 * 60_000,
   disrupts: ({ cluster, member, outage }) => ({ cluster, pauses: { member, outage } }),
   preconditions: [roomForCopy],

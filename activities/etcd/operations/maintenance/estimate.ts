@@ -37,8 +37,6 @@ export const maintenanceEstimate = defineAction({
     forecast: consequenceList.describe('The estimates, their method and any warning. A plan shows them'),
   }),
   example: { cluster: 'demo' },
-  // Runbook tests can omit this action.
-  complete: (given) => ({ members: [], unmeasured: [], forecast: [], ...given }),
   timeoutMs: 30 * 60_000,
   run: async ({ cluster: name }, context) => {
     const scope = { context, cluster: clusterNamed(context.inventory, name) }

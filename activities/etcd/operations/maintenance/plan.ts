@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { defineAction } from '../../../engine/action/action.ts'
-import { fieldsOf, listOf, numberOf, textOf } from '../../../common/given.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { byTurn } from '../upgrade/upgrade-check.ts'
 import {
@@ -56,15 +55,6 @@ export const maintenancePlan = defineAction({
     advice: z.array(text).describe('Recommendations about quotas'),
   }),
   example: { cluster: 'demo' },
-  // Runbook tests can omit this output.
-  complete: (given) => ({
-    databases: listOf(given['members'])
-      .map(fieldsOf)
-      .map(({ name, dbSizeBytes, quotaBytes }) =>
-        databaseText(textOf(name), numberOf(dbSizeBytes), numberOf(quotaBytes)),
-      ),
-    ...given,
-  }),
   run: async ({ cluster: name, atLeastBytes }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const seen = await inspectMembers(context, name)

@@ -1,9 +1,9 @@
-// Human-readable outputs of etcd-maintenance. Tests of released runbooks match them exactly.
+// Human-readable outputs of etcd-maintenance.
 import { bytesText, durationText } from '../../../../dsl/util/duration.ts'
 
 /** Describes how much space a defragmentation reclaimed. */
 export const freedText = (freedBytes: number, beforeBytes: number, tookMs: number): string =>
-  `${bytesText(freedBytes)} of ${bytesText(beforeBytes)} given back in ${durationText(tookMs < 1000 ? tookMs : 1000 * Math.round(tookMs / 1000))}`
+  `${bytesText(freedBytes)} of ${bytesText(beforeBytes)} freed in ${durationText(tookMs < 1000 ? tookMs : 1000 * Math.round(tookMs / 1000))}`
 
 /** Describes the size of a member's database. A quota of 0 means unknown. */
 export const databaseText = (member: string, sizeBytes: number, quotaBytes: number): string =>

@@ -64,13 +64,6 @@ export const memberDown = defineAction({
       ),
   }),
   example: { cluster: 'demo', member: 'etcd-2' },
-  // Runbook tests can omit these outputs.
-  complete: (given) => ({
-    verdict: given['down'] === true ? 'yes' : 'no',
-    stray: false,
-    ownWrites: '',
-    ...given,
-  }),
   timeoutMs: 15 * 60_000,
   run: async ({ cluster: name, member }, context) => {
     const cluster = clusterNamed(context.inventory, name)

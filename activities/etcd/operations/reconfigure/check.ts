@@ -51,7 +51,6 @@ export const reconfigureCheck = defineAction({
       .describe('All members in the order in which to change them, with the leader last'),
   }),
   example: { cluster: 'demo', settings: ['auto-compaction-mode=periodic', 'auto-compaction-retention=8h'] },
-  complete: (given) => ({ consequences: [], stopsWrites: false, byKubeadm: false, ...given }),
   timeoutMs: 120_000,
   run: async ({ cluster: name, settings: texts, certificates }, context) => {
     const { settings, problems } = readChanges(texts)

@@ -1,5 +1,4 @@
-import { z } from 'zod'
-import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
+import type { ActionContext } from '../../../engine/action/action.ts'
 import { findLogsElsewhere } from '../../config/files/logs-elsewhere.ts'
 import { readMember } from '../../config/files/settings-on-host.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
@@ -8,32 +7,11 @@ import { readEtcdProgram } from '../../config/binaries/programs.ts'
 import { type RefusedSetting, findRefusedSettings } from '../../config/files/refused-settings.ts'
 import { versionDirectory } from '../../config/binaries/can-stage.ts'
 import { canSwitch } from '../../config/binaries/switch.ts'
-import { type EtcdHost, etcdHost, onHostInput } from '../../access/host/etcd-host.ts'
+import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { inspectMembers } from './members-now.ts'
 import { variableOf } from '../../config/formats/settings-text.ts'
 import type { MemberView } from '../../quorum/status/inspection.ts'
-
-export const binaryCheck = defineAction({
-  name: 'etcd.binary.check',
-  title: 'check that a version accepts the current settings',
-  doc: "Checks whether a staged etcd version accepts the host's etcd settings, both those in the configuration and those of the running process. Reports each rejected setting, with a replacement if one is known. Does not start a member.",
-  effect: 'read',
-  needs: ['host'],
-  subject: ['host', 'version'],
-  input: onHostInput.extend({
-    version: z.string().describe('The version, which must be staged on the host'),
-  }),
-  output: z.strictObject({
-    staged: z.boolean().describe('True if the version is on the host and can run there'),
-    problems: z.array(z.string()).describe('Settings that the version rejects'),
-  }),
-  example: { cluster: 'demo', host: 'host-1', version: '3.7.3' },
-  run: async (asked, context) => {
-    const { staged, refused } = await checkSettings(etcdHost(asked, context), asked.version)
-    return { staged, problems: refused }
-  },
-})
 
 /** Inspects a cluster and runs `checkSettings` for each member that has a host. */
 export async function checkMembers(context: ActionContext, cluster: string, wanted: string) {

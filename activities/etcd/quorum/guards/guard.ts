@@ -3,7 +3,7 @@ import type { ActionContext, Disruption, Pause, Removal, DataCopy } from '../../
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import type { GuardName } from '../../../../dsl/policy/guards.ts'
 import { checkTwice } from '../../../custom/check-twice.ts'
-import { whys } from '../../../custom/kind-rules.ts'
+import { reasonsText } from '../../../../dsl/inventory/member-status.ts'
 import type { Refusal } from '../../../engine/action/kind.ts'
 import { RefusedError } from '../../../common/failure.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
@@ -130,7 +130,7 @@ export function refusalsOfStop(
   const own = seen.raised.filter((alarm) => !target.healthy && alarm.member === target.name)
   const isOut = target.serves === 'no' || own.some(({ kind }) => kind === 'CORRUPT')
   const remaining = `${left} of ${seen.voters} voting members would remain, but quorum requires ${quorum}.`
-  const cause = unwell.length > 0 ? `${whys(unwell)}.` : growFirst
+  const cause = unwell.length > 0 ? `${reasonsText(unwell)}.` : growFirst
   return [
     ...(isOut ? [] : refusalsOfOthers(unwell)),
     ...(isOut ? [] : refusalsOfAlarms(seen, (alarm) => !own.includes(alarm))),
@@ -144,7 +144,9 @@ const growFirst = 'Expand the cluster to three members first.'
 const refusal = (guard: GuardName, why: string): readonly Refusal[] => [{ guard, why }]
 
 const refusalsOfOthers = (unhealthy: readonly MemberView[]): readonly Refusal[] =>
-  unhealthy.length > 0 ? refusal('health', `all other members must be healthy, but ${whys(unhealthy)}.`) : []
+  unhealthy.length > 0
+    ? refusal('health', `all other members must be healthy, but ${reasonsText(unhealthy)}.`)
+    : []
 
 function refusalsOfAlarms(
   { raised, alarms }: Inspection,

@@ -153,22 +153,6 @@ test("a single member may have etcd's default peer URL, until another one is to 
   expect(whyOutOfReach(cluster, look(['serves', 'serves', 'serves']))).toBeUndefined()
 })
 
-// Released runbooks match these with `startsWith` and `endsWith`, so they must never be reworded.
-test('the names of alarms and of a member that has not started are frozen', () => {
-  const all = [...numbers.map(entry), { ...entry(4), name: '', clientUrls: [] }]
-  const alarms = [
-    { memberId: 'a2', kind: 'NOSPACE' },
-    { memberId: 'beef', kind: 'CORRUPT' },
-  ] as const
-  const seats = numbers
-    .map((n) => seat(n, 'serves', all))
-    .map((one) => ({ ...one, ...(one.status && { status: { ...one.status, alarms: [...alarms] } }) }))
-  const seen = assess({ cluster, at: {}, maxLag: 100, seats })
-  expect(seen.alarms.toSorted()).toEqual(['CORRUPT on the member with ID beef', 'NOSPACE on m2'])
-  expect(seen.members.map(({ name }) => name)).toContain('(not started a4)')
-  expect(seen.problems).toContainEqual(expect.stringMatching(/^\(not started/))
-})
-
 test('an alarm without a member ID belongs to the member whose keys differ', () => {
   const alarms = [{ memberId: '0', kind: 'CORRUPT' } as const]
   const seats = numbers

@@ -7,7 +7,6 @@ import { latest, noPoint, restorePoint } from '../../backup/continuous/point.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
 import { findBeforeDeletion, hasRevision } from './last-deletion.ts'
 import { selectionInputs, selectionOf } from './selection.ts'
-import { fieldsOf } from '../../../common/given.ts'
 
 export const keysLocate = defineAction({
   name: 'keys.locate',
@@ -25,7 +24,6 @@ export const keysLocate = defineAction({
     point: restorePoint.describe('The restore point'),
   }),
   example: { cluster: 'demo', prefix: 'config/', time: '10m' },
-  complete: (given) => ({ workHost: '', ...given, point: { ...noPoint, ...fieldsOf(given['point']) } }),
   timeoutMs: 2 * 60 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async (asked, context) => {

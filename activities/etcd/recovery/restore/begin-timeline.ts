@@ -53,7 +53,6 @@ export const timelineBegin = defineAction({
     hosts: ['host-1'],
     branch: { replaces: 'c1a5', parent: 'c1a5', revision: 1200 },
   },
-  complete: (given) => ({ beganAt: '', ...given }),
   run: async ({ cluster, hosts, branch, givenUp }, context) => {
     const write = async (name: string, timeline: TimelineRecord): Promise<string> => {
       const host = context.host(name)

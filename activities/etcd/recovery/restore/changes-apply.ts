@@ -13,7 +13,7 @@ import type { BackupManifest } from '../../backup/snapshots/manifest.ts'
 import { readManifest } from '../../backup/snapshots/store.ts'
 import { revisionOf } from '../../backup/continuous/chain.ts'
 import { changesOf, earlierPoint } from '../../backup/continuous/changes-of.ts'
-import { noPoint, restorePoint } from '../../backup/continuous/point.ts'
+import { restorePoint } from '../../backup/continuous/point.ts'
 import type { EtcdEndpoint } from '../../access/client/cluster.ts'
 import { EtcdError } from '../../access/client/errors.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
@@ -101,7 +101,6 @@ export const changesApply = defineAction({
       problems: [],
     },
   },
-  complete: (given) => ({ point: noPoint, refusesLogin: false, problems: [], notCompared: [], ...given }),
   timeoutMs: scratchLimitMs,
   preconditions: [loginReadable, changesDecryptable, programsInstalled, roomForScratch],
   probe: async (asked, context) => {

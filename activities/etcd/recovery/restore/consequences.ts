@@ -6,7 +6,7 @@ import { isBehind, isCutShort, type RecoveryFigures, type RecoveryQuestion } fro
 import { consequencesForLeases } from './lease-consequences.ts'
 import { endpointConsequences } from '../../applications/clients/endpoints.ts'
 
-/** Lists what an approver must know about a recovery. The wording is matched by tests of released runbooks. */
+/** Lists what an approver must know about a recovery. */
 export function consequencesOfRecovery(
   asked: RecoveryQuestion,
   figures: RecoveryFigures,

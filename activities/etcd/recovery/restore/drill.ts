@@ -51,7 +51,6 @@ export const backupDrill = defineAction({
     version: z.string().describe('The etcd version that ran on the restored data'),
   }),
   example: { cluster: 'demo', host: 'host-4', path: '/var/lib/quorate/restore/demo.db', sha256: '9f86d081…' },
-  complete: (given) => ({ needs: [], ...given }),
   timeoutMs: 2 * 60 * 60_000,
   preconditions: [loginReadable, tokenDecryptable, programsInstalled, drillPossible],
   run: async ({ cluster: name, host: hostName, path, sha256, sample }, context) => {

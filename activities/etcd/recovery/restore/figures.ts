@@ -30,10 +30,6 @@ export const recoveryQuestion = z.strictObject({
   snapshot: verified.optional().describe('The output of snapshot.verify for that snapshot'),
   point: restorePoint.optional().describe('The restore point reached by applying the changes'),
   refusesLogin: z.boolean().default(false).describe('From changes.apply'),
-  canReplaceLeases: z
-    .boolean()
-    .default(false)
-    .describe('True if the runbook calls leases.replace when `replacesLeases` says so'),
   replaced: replacedLeases.default(noneReplaced).describe('The output of leases.replace'),
 })
 
@@ -60,7 +56,6 @@ export function recoveryFigures({
   snapshot,
   point = choice.point,
   replaced,
-  canReplaceLeases,
 }: RecoveryQuestion) {
   const { survey, way, host, path, bump } = choice
   const { sha256 } = sent ?? chosenBackup(choice, plan) ?? {}
@@ -87,7 +82,7 @@ export function recoveryFigures({
   const stored = replaced.revision || within
   return {
     mayLoseWrites,
-    replacesLeases: mayLoseWrites && canReplaceLeases && !choice.keepLeases,
+    replacesLeases: mayLoseWrites && !choice.keepLeases,
     replaced,
     branch: { replaces: survey.timeline, parent: origin?.timeline ?? '', revision },
     warning,

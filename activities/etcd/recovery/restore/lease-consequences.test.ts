@@ -26,17 +26,12 @@ test.each([
     ['patroni-held', 'leases-end'],
   ],
   ['keepLeases', { choice: { ...backup, keepLeases: true } }, ['revived-leases', 'patroni-unprotected']],
-  ['a run of an earlier release', { choice: backup, canReplaceLeases: false }, ['revived-leases']],
   ['a complete survivor', survivor(0), ['leases-kept']],
   ['a survivor that lags', survivor(1), unread],
   ['a survivor that may lag', survivor(-1), unread],
   ['a survivor that drops entries', survivor(0, 1), unread],
 ])('%s', (_, given, codes) => {
-  const filled = withBlanks(recoveryQuestion, {
-    canReplaceLeases: true,
-    choice: { way: 'snapshot' },
-    ...given,
-  })
+  const filled = withBlanks(recoveryQuestion, { choice: { way: 'snapshot' }, ...given })
   const asked = recoveryQuestion.parse(filled)
   expect(consequencesForLeases(asked, recoveryFigures(asked)).map(({ code }) => code)).toEqual(codes)
 })

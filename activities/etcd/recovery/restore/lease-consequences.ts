@@ -37,12 +37,10 @@ export function consequencesForLeases(
         `${revivedLeases} ${counted}`,
         'Released locks and leases can return.',
       ),
-      // A run that began before leases could be replaced must not be asked again.
       ...consequence(
         'warning',
         'patroni-unprotected',
-        choice.keepLeases &&
-          patroni &&
+        patroni &&
           `The keys of Patroni (${patroni}) return unchanged, so a former primary can promote itself and destroy newer rows, and the site gets its former role and slots. Run again without keepLeases.`,
         'Patroni can promote a stale server.',
       ),

@@ -1,16 +1,17 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
+import { defineAction } from '../../../engine/action/action.ts'
 import { refuseLogElsewhere } from '../../config/files/logs-elsewhere.ts'
 import { initialClusterText } from '../../config/files/member-settings.ts'
 import { findPeerUrls } from '../../config/files/member-urls.ts'
 import { hostsOf } from '../../access/client/pool.ts'
-import { attempt, RefusedError } from '../../../common/failure.ts'
+import { asJson } from '../../../common/as-json.ts'
+import { blankOf } from '../../../common/blank.ts'
+import { RefusedError } from '../../../common/failure.ts'
 import { fieldsOf, listOf, textOf } from '../../../common/given.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { refuseStaticPod } from '../../access/managers/static-pod.ts'
-import { acknowledgeUnreachable } from '../../quorum/guards/acknowledge.ts'
 import { serviceManager } from '../../access/managers/manager.ts'
 import { canRestore } from './can-restore.ts'
 import { type RecoveryChoice, recoveryChoice } from './choice.ts'
@@ -87,30 +88,18 @@ export const placement = z.strictObject({
 export const recoverPlan = defineAction({
   name: 'recover.plan',
   title: 'choose the hosts of the restored cluster',
-  doc: "Chooses a host for each member of the cluster to restore. A member keeps its own host if that host is reachable over SSH. Otherwise, the member is assigned a reachable spare. If there is no spare, the member is left without a host and the cluster starts with fewer members. Returns the initial cluster and the token for the restore. Refuses if a host is unreachable and not listed in acknowledgeUnreachable, or if a member's write-ahead log is not where the inventory specifies. Also refuses if a host's etcd version is too old for the data, if a host has too little free space, or if a spare cannot start its member. Changes nothing.",
+  doc: "Chooses a host for each member of the cluster to restore. A member keeps its own host if the survey reached that host. Otherwise, the member is assigned a reachable spare. If there is no spare, the member is left without a host and the cluster starts with fewer members. Returns the initial cluster and the token for the restore. Refuses if a host is unreachable and not listed in acknowledgeUnreachable, or if a member's write-ahead log is not where the inventory specifies. Also refuses if a host's etcd version is too old for the data, if a host has too little free space, or if a spare cannot start its member. Changes nothing.",
   effect: 'read',
   needs: ['host'],
-  names: { snapshotHost: 'location', survivor: 'host' },
   recovery: 'plan',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    acknowledgeUnreachable,
-    snapshotHost: z
-      .string()
-      .default('')
-      .describe('The host of the snapshot to restore, @NAME for a bucket, or @worker, if known'),
-    snapshotPath: z.string().default('').describe('Path of that snapshot'),
-    survivor: z.string().default('').describe('The host whose data to restore, instead of a snapshot'),
-    choice: recoveryChoice
-      .optional()
-      .describe(
-        'The output of recover.choose. Replaces the other inputs. Hosts that were unreachable during the survey are not contacted again',
-      ),
+    choice: recoveryChoice.describe('The output of recover.choose'),
   }),
   output: placement,
-  example: { cluster: 'demo', acknowledgeUnreachable: ['host-3'] },
-  // Runbook tests can omit these outputs.
+  example: { cluster: 'demo', choice: asJson(blankOf(recoveryChoice, { cluster: 'demo', way: 'snapshot' })) },
+  // Derives the sentences and moves from the members that a runbook test gives.
   complete: (given) => {
     const seats = listOf(given['seats'])
       .map(fieldsOf)
@@ -130,14 +119,13 @@ export const recoverPlan = defineAction({
     return { ...blank, ...summaryOf(placed, listOf(given['left']).map(textOf)), ...given, seats }
   },
   timeoutMs: 10 * 60_000,
-  run: async ({ cluster: name, choice, ...given }, context) => {
+  run: async ({ cluster: name, choice }, context) => {
     const listed = clusterNamed(context.inventory, name)
     // The `start` method does not move any member.
     const cluster =
-      choice?.way === 'start' || choice?.way === 'none' ? { ...listed, members: {}, spares: [] } : listed
-    const { acknowledgeUnreachable: acknowledged, ...source } = choice ? inputsIn(choice) : given
-    const silent = choice?.survey.unreachable ?? (await findUnreachable(context, cluster))
-    const unreachable = hostsOf(cluster).filter((host) => silent.includes(host))
+      choice.way === 'start' || choice.way === 'none' ? { ...listed, members: {}, spares: [] } : listed
+    const { acknowledgeUnreachable: acknowledged, ...source } = inputsIn(choice)
+    const unreachable = hostsOf(cluster).filter((host) => choice.survey.unreachable.includes(host))
     const open = unreachable.filter((host) => !acknowledged.includes(host))
     if (open.length > 0) {
       throw new RefusedError(
@@ -145,7 +133,7 @@ export const recoverPlan = defineAction({
         { code: 'host-unreachable' },
       )
     }
-    const blank = (choice?.survey.hosts ?? []).flatMap(({ host, unconfigured }) => (unconfigured ? host : []))
+    const blank = choice.survey.hosts.flatMap(({ host, unconfigured }) => (unconfigured ? host : []))
     const { seats, left } = placeMembers(cluster, unreachable, blank)
     const read = new Set(seats.flatMap(({ host, model }) => [host, model]))
     await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
@@ -180,7 +168,7 @@ export const recoverPlan = defineAction({
       hasPatroni: (listed.after.patroni ?? []).length > 0,
       patroni: await findKnownServers(
         { context, cluster: listed },
-        { isServing: choice?.survey.lost === false, counted: choice?.survey.newestBackup.leased?.patroni },
+        { isServing: !choice.survey.lost, counted: choice.survey.newestBackup.leased?.patroni },
       ),
       initialCluster: initialClusterText(Object.fromEntries(peers)),
       token: restoreToken(context),
@@ -209,13 +197,6 @@ const inputsIn = ({ way, host, path, ...choice }: RecoveryChoice) => ({
   snapshotPath: way === 'snapshot' ? path : '',
   survivor: way === 'survivor' ? host : '',
 })
-
-async function findUnreachable(context: ActionContext, cluster: Cluster): Promise<readonly string[]> {
-  const hosts = hostsOf(cluster)
-  const probe = { reads: true, argv: ['true'], privileged: true } as const
-  const answers = await Promise.all(hosts.map((host) => attempt(() => context.host(host).exec(probe))))
-  return hosts.filter((_, at) => !('value' in (answers[at] ?? {})))
-}
 
 type MemberPlacement = z.output<typeof placement>['seats'][number]
 

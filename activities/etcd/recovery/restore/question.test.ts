@@ -3,6 +3,7 @@ import { codesOf, consequencesIn } from '../../../../dsl/program/consequence.ts'
 import { fc } from '../../../../test/support/properties.ts'
 import type { Values } from '../../../../dsl/util/json.ts'
 import { revivedLeases } from '../../../../views/recovery.ts'
+import { shortForm } from '../../../../views/run/consequences.ts'
 import { fieldsOf } from '../../../common/given.ts'
 import { recoverChoose } from './choose.ts'
 import { recoverQuestion } from './question.ts'
@@ -34,7 +35,9 @@ function question(asked: Values, prepared: Values = {}): Values {
   }
   const choice = recoverChoose.complete?.({}, request) ?? null
   const plan = { hosts: ['h1'], outlook: 'etcd-1 on h1.' }
-  return fieldsOf(recoverQuestion.complete?.({}, { cluster: 'demo', choice, plan, ...prepared }))
+  const output = fieldsOf(recoverQuestion.complete?.({}, { cluster: 'demo', choice, plan, ...prepared }))
+  const list = consequencesIn(output['list'] ?? [])
+  return { ...output, brief: shortForm(list).join('\n'), details: list.map(({ text }) => text).join('\n') }
 }
 
 test.each<[string, Values, Values, Values]>([
@@ -115,16 +118,12 @@ test('the question says what is wrong, what will be done, what is lost, and then
       'Proposed: restore a backup.',
       'Data loss: all writes since the backup (age unknown).',
       'You confirm that h2 stays off.',
-      'Released locks and leases can return.',
+      'Restored locks and leases will expire.',
       'No rollback, but the old data is kept.',
       '3 more in the details.',
     ].join('\n'),
-    problem: 'demo has lost quorum. No member has a leader.',
-    action: expect.stringMatching(
-      /^Restore all members from h9:\/b1, revision 100, .*on h1\..*\n.*off: h2\.$/,
-    ),
-    consequences: expect.stringMatching(
-      /^After revision 100: 20 revisions, up to 120\.\n.*h2 should come back/s,
+    details: expect.stringMatching(
+      /^demo has lost quorum\. No member has a leader\.\nrestore all members from h9:\/b1, revision 100, .*on h1\..*\nAfter revision 100: 20 revisions, up to 120\.\n.*off: h2\.\n.*h2 should come back/s,
     ),
     evidence: 'h1 (etcd-1): etcd stopped.',
   })
@@ -201,8 +200,8 @@ test.each([
   ['snapshot', 'snapshot', false],
   ['survivor', 'survivor', false],
 ])('the way %s, if %s is recommended, warns about newer data: %s', (way, recommend, warns) => {
-  const { brief, consequences } = question({ way, survey: { recommend } })
-  expect([brief, consequences].map((text) => JSON.stringify(text).includes('newer'))).toEqual([warns, warns])
+  const { brief, details } = question({ way, survey: { recommend } })
+  expect([brief, details].map((text) => JSON.stringify(text).includes('newer'))).toEqual([warns, warns])
 })
 
 test.each([

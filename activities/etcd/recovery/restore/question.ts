@@ -1,7 +1,4 @@
 import { z } from 'zod'
-import type { ConsequenceKind } from '../../../../dsl/program/consequence.ts'
-import { capitalized } from '../../../../dsl/util/text.ts'
-import { shortForm } from '../../../../views/run/consequences.ts'
 import { consequenceList } from '../../../common/consequence-schema.ts'
 import { RefusedError } from '../../../common/failure.ts'
 import { definePureAction } from '../../../engine/action/pure-action.ts'
@@ -15,10 +12,6 @@ const text = z.string()
 
 const output = z.strictObject({
   list: consequenceList,
-  brief: text.describe('The short form of `list`'),
-  problem: text.describe('What is wrong'),
-  action: text.describe('What will be done'),
-  consequences: text.describe('What will be lost and whether that can be undone'),
   evidence: text.describe('The findings of the survey'),
   loss: z
     .strictObject({ source: text, revision: z.int(), knownRevision: z.int() })
@@ -29,9 +22,6 @@ const output = z.strictObject({
       'True if the prepared snapshot has a hash, contains all expected revisions, belongs to this lineage and can be bumped',
     ),
   branch: branchPoint.describe('For timeline.begin'),
-  warning: text.describe(
-    'A warning that the backup may belong to a different cluster; "" if the backup belongs to this lineage',
-  ),
   lost: text.describe('A description of the lost writes; "" if there are none'),
   lostRevisions: z.int().describe('Number of lost revisions (log entries for a survivor); -1 if unknown'),
   mayLoseWrites: z
@@ -72,19 +62,13 @@ export const recoverQuestion = definePureAction({
         code: 'restore-impossible',
       })
     const figures = recoveryFigures(asked)
-    const list = consequencesOfRecovery(asked, figures)
-    const textOf = (...kinds: readonly ConsequenceKind[]) =>
-      capitalized(list.flatMap((one) => (kinds.includes(one.kind) ? one.text : [])).join('\n'))
     const findings = survey.summary.split('\n').slice(1)
     if (figures.point.revision < asked.choice.point.revision)
       findings.unshift('Before the unusable changes were found:')
+    const { warning: _inList, ...outputs } = figures
     return {
-      ...figures,
-      list,
-      brief: shortForm(list).join('\n'),
-      problem: list[0]?.text ?? '',
-      action: textOf('change', 'confirmation'),
-      consequences: textOf('warning', 'loss', 'effect', 'undo', 'note'),
+      ...outputs,
+      list: consequencesOfRecovery(asked, figures),
       evidence: compare && !planned ? findings.filter(Boolean).join('\n') : '',
     }
   },

@@ -21,8 +21,6 @@ export const quorumCheck = defineAction({
     silent: z.array(z.string()).describe('Hosts whose member does not respond'),
   }),
   example: { cluster: 'demo' },
-  // Runbook tests can omit these outputs.
-  complete: (given) => ({ verdict: given['lost'] === true ? 'yes' : 'no', unseen: [], ...given }),
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const seats = await sweep(cluster, context.cluster(name), {}, { signal: context.signal })

@@ -30,7 +30,6 @@ export const recoverRecheck = defineAction({
     unknown: z.array(z.string()).describe('Reasons why a host or a log could not be read'),
   }),
   example: { cluster: 'demo', hosts: ['host-1'], clusterId: 'c1a5', knownIndex: 150 },
-  complete: (given) => ({ problems: [], withData: [], unknown: [], ...given }),
   run: async (asked, context) => {
     const looks = await Promise.all(asked.hosts.map((host) => attempt(() => lookAt(context, asked, host))))
     return {

@@ -3,7 +3,6 @@ import { z } from 'zod'
 import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { workersMachine } from '../../../../dsl/inventory/workers-machine.ts'
-import { listOf } from '../../../common/given.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../../engine/action/action.ts'
 import { decryption } from '../../backup/snapshots/age.ts'
 import { findBandwidth } from '../../backup/snapshots/bandwidth.ts'
@@ -109,14 +108,6 @@ export const snapshotDistribute = defineAction({
     path: '/var/lib/quorate/backups/demo.db',
     to: ['host-1', 'host-2'],
   },
-  // Runbook tests can omit these outputs.
-  complete: (given) => ({
-    sha256: '',
-    hashed: true,
-    unknown: [],
-    ...given,
-    backups: listOf(given['backups']),
-  }),
   timeoutMs: 4 * 60 * 60_000,
   preconditions: [snapshotDecryptable, roomForSnapshot],
   probe: async (asked, context) => {

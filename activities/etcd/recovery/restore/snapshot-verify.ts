@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { measureSize } from '../../../host/inspect/room.ts'
 import type { Exited } from '../../../host/ssh/remote-host.ts'
-import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
+import { defineAction } from '../../../engine/action/action.ts'
 import { lineOf, snapshotFacts } from '../../access/database/snapshot-script.ts'
 import { compareVersions, minorOf, oldest } from '../../access/client/versions.ts'
 import { ActionError } from '../../../common/failure.ts'
@@ -107,36 +107,6 @@ export const snapshotVerify = defineAction({
     }
   },
 })
-
-export const snapshotFits = defineAction({
-  name: 'snapshot.fits',
-  title: 'check that etcd can run the snapshot',
-  doc: "Checks that a host's etcd is new enough for a snapshot that snapshot.verify has read on another host.",
-  effect: 'read',
-  needs: ['workHost'],
-  subject: ['host', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster to restore'),
-    host: z.string().describe('The host to restore a member on'),
-    storageVersion: z.string().describe('Storage version of the data, from snapshot.verify'),
-  }),
-  output: z.strictObject({
-    ok: verified.shape.fits,
-    why: z.string().describe('Why etcd cannot run the snapshot; "" if it can'),
-    etcdVersion: z.string().describe("Version of the host's etcd"),
-  }),
-  example: { cluster: 'demo', host: 'host-2', storageVersion: '3.6.0' },
-  run: checkVersion,
-})
-
-async function checkVersion(
-  { cluster, host, storageVersion }: Readonly<Record<'cluster' | 'host' | 'storageVersion', string>>,
-  context: ActionContext,
-) {
-  const { etcdVersion } = await readTools(etcdHost({ cluster, host }, context))
-  const why = whyTooOld(`The snapshot for ${host}`, etcdVersion, storageVersion)
-  return { ok: why === '', why, etcdVersion }
-}
 
 /**
  * Returns the older of two etcd versions: the version in binDir, which restores the data, and the version that the

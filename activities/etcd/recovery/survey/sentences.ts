@@ -1,4 +1,4 @@
-// Text for the approval requests and outputs of the restore runbooks. Tests of released runbooks match parts of it.
+// Text for the approval requests and outputs of the restore runbooks.
 import { quorumOf } from '../../quorum/status/serving.ts'
 import type { WalEnd } from '../../access/host/wal-end.ts'
 

@@ -1,6 +1,0 @@
-# yaml-language-server: $schema=../../../docs/kind.schema.json
-kind: 1
-name: rabbitmq
-title: RabbitMQ
-member: rabbitmq.member
-spare: rabbitmq.spare
