@@ -15,6 +15,7 @@ import type {
   LoadedRun,
   LoadRequest,
 } from '../../workflows/contract/run-api.ts'
+import { currentFlags } from '../../workflows/contract/old-histories.ts'
 import { isFromCatalogue } from '../../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../../workflows/contract/notices.ts'
 import type { Reach } from '../../workflows/contract/plan.ts'
@@ -154,12 +155,8 @@ export async function withContext(
     ...(isRequest && (await untilNextTime(parts, run.id))),
     attributes: await attributes(),
     heartbeatTimeoutMs,
-    evidence: true,
-    inTurns: true,
-    longLoops: true,
+    ...currentFlags,
     expressionSteps: limits.steps,
-    marks: true,
-    strictScripts: true,
     taskTimeoutMs: workflowTaskTimeout,
     announces: await announcing(parts, run.id),
     ui,

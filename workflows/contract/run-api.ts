@@ -11,6 +11,7 @@ import type { Harm } from '../../dsl/program/harm.ts'
 import type { LockAddress } from '../../dsl/program/lock.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { LockHolder } from './lock.ts'
+import type { RunFlags } from './old-histories.ts'
 import type { DecisionEntry, EvidenceEntry } from './evidence-entry.ts'
 import type {
   Approval,
@@ -353,7 +354,8 @@ export interface LoadRequest {
   readonly proof?: StartProof
 }
 
-export interface LoadedRun extends RunBasis {
+/** See `old-histories.ts` for the fields that the runs of earlier releases lack. */
+export interface LoadedRun extends RunBasis, RunFlags {
   readonly program: Program
   /** The policy at the start of the run. */
   readonly policy?: Policy
@@ -361,7 +363,7 @@ export interface LoadedRun extends RunBasis {
   readonly signer?: string
   /** The roles that the signer vouches for. */
   readonly roles?: readonly string[]
-  /** The applicable `require` rules, if there is a policy. Missing in runs that predate those rules. */
+  /** The applicable `require` rules, if there is a policy. */
   readonly requirements?: readonly Requirement[]
   /** Set if the worker controls who can start runs. */
   readonly target?: RunTarget
@@ -377,29 +379,19 @@ export interface LoadedRun extends RunBasis {
   readonly attributes: boolean
   /** An activity's worker is considered dead after this long without a heartbeat. */
   readonly heartbeatTimeoutMs: number
-  /** True if decisions are written by `quorate.evidence`. Missing in runs that predate that activity. */
-  readonly evidence?: true
-  /** True if any action in the program has preconditions. Missing in runs that predate `quorate.preflight`. */
+  /** True if any action in the program has preconditions. */
   readonly preflight?: true
-  /** True if parallel branches resume in an explicit order. Missing in runs that predate `Turns`. */
-  readonly inTurns?: true
-  /** True if loops have size limits and yield periodically, and a large state is compressed. Missing in older runs. */
-  readonly longLoops?: true
   /** The evaluation limit for an expression. Pinned so that an expression fails the same way in every replay. */
   readonly expressionSteps?: number
-  /** True if the run writes lock leases to its locked clusters' hosts. Missing in runs that predate `quorate.marks`. */
-  readonly marks?: true
-  /** True if scripts stop at their first failed command by default. Missing in runs of 0.4.0 and earlier. */
-  readonly strictScripts?: true
-  /** The workers' time limit for a workflow task. Missing in older runs. */
+  /** The workers' time limit for a workflow task. */
   readonly taskTimeoutMs?: number
-  /** True if the program may recover a cluster. Missing in runs that predate `quorate.recovery`. */
+  /** True if the program may recover a cluster. */
   readonly recovers?: true
-  /** Set if the run changes a cluster. Older runs lack it, and treat every disruption alike. */
+  /** Set if the run changes a cluster. */
   readonly services?: Services
-  /** Set if the run might make a custom change to a cluster. Missing in runs of 0.4.0 and earlier. */
+  /** Set if the run might make a custom change to a cluster. */
   readonly watch?: WatchSpec
-  /** Missing in runs that predate automatic notifications. */
+  /** The events that the run notifies about. */
   readonly announces?: Announcing
   /** The `PlanPin` for `LoadRequest.planId`. */
   readonly plan?: PlanPin

@@ -1,5 +1,5 @@
 import { ApplicationFailure, HandlerUnfinishedPolicy } from '@temporalio/common'
-import { condition, defineSignal, defineUpdate, patched, setHandler } from '@temporalio/workflow'
+import { condition, defineSignal, defineUpdate, setHandler } from '@temporalio/workflow'
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
 import { answerText, checkAnswer } from '../../dsl/program/answer.ts'
 import { asText } from '../../dsl/expression/expression.ts'
@@ -21,6 +21,7 @@ import { canonicalName, type Person } from '../../dsl/policy/person.ts'
 import { leadText } from '../../views/run/question.ts'
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { backupRequester } from '../../dsl/policy/signed.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 /** The part of a run that its update handlers read and change. */
 export interface Decidable extends RunSituation {
@@ -126,7 +127,7 @@ function onceLoaded<Answer>(
   run: Decidable,
   decide: () => Answer | Promise<Answer>,
 ): Answer | Promise<Answer> {
-  if (run.loaded || !patched('decisions-wait-for-the-policy')) return decide()
+  if (run.loaded || !hasChange('decisions-wait-for-the-policy')) return decide()
   return condition(() => run.loaded !== undefined).then(decide)
 }
 
@@ -189,7 +190,7 @@ function handle(
     return answer
   }
   const why = signature.ok ? (whyRefused(run, { name, argument, author }) ?? wrongValue) : signature.why
-  if (why !== undefined || !patched(policy ? 'workers-check-decisions' : 'workers-check-every-decision'))
+  if (why !== undefined || !hasChange(policy ? 'workers-check-decisions' : 'workers-check-every-decision'))
     return conclude(defined({ why }))
   const step = question?.failure.step
   const requester =
@@ -269,7 +270,7 @@ function whyUnbound({ policy, waiting }: Decidable, { name, argument }: Attempt)
     const how = fieldHint(door, { cli: '--ask N', chat: 'ask=N', other: '"ask": N' })
     const next = `Read the question (\`quorate show\`), then ${how} with its number.`
     if (policy?.requireAsk) return `The policy requires answers to specify their question. ${next}`
-    if (name === 'approve' && patched('a-second-loss-needs-its-number'))
+    if (name === 'approve' && hasChange('a-second-loss-needs-its-number'))
       return `The run asked about a data loss before, and this is another question. ${next} See "A second data loss needs its question's number" in CHANGELOG.md.`
   }
   if (policy?.signers === undefined || signature === undefined || !isAnswer(name)) return undefined

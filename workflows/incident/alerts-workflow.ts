@@ -5,7 +5,6 @@ import {
   defineSignal,
   getExternalWorkflowHandle,
   ParentClosePolicy,
-  patched,
   setHandler,
   startChild,
   workflowInfo,
@@ -19,6 +18,7 @@ import type { IncidentOver, IncidentRequest } from '../contract/incident.ts'
 import type { RunMemo } from '../contract/run-api.ts'
 import { historyIsLong } from '../run/history.ts'
 import { type KnownAlert, openAlerts, withAnswers, withDelivery, withStanding } from './known-alerts.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 /** Carries one delivery of alerts to a target's workflow, or all alerts that are still firing to an incident. */
 export const alertsSignal = defineSignal<[readonly Alert[]]>('alerts')
@@ -52,7 +52,7 @@ export async function quorateAlerts(target: AlertTarget, carried?: Memory): Prom
     heardMs = Date.now()
     memory.known = withDelivery(memory.known, alerts, heardMs)
     const isOld = memory.open === undefined && heardMs - (memory.last?.atMs ?? heardMs) > examineAgainMs
-    if (isOld && target.runbook === undefined && patched('standing-alerts-are-examined'))
+    if (isOld && target.runbook === undefined && hasChange('standing-alerts-are-examined'))
       memory.known = withStanding(memory.known, alerts)
   })
   setHandler(overSignal, (over) => {

@@ -3,7 +3,6 @@ import {
   CancellationScope,
   condition,
   getExternalWorkflowHandle,
-  patched,
   proxyActivities,
   setHandler,
   workflowInfo,
@@ -23,6 +22,7 @@ import { type IncidentEnd, outcomeKey } from './response.ts'
 import { alertsSignal, overSignal } from './alerts-workflow.ts'
 
 import { outputsMarkdown } from '../run/markdown-lines.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 type LoadActivities = { readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun> }
 
@@ -85,7 +85,7 @@ async function begin(
 /** Incidents that ended before the patch used the first line of their outcome, and must replay that way. */
 function keyOf({ seen }: Incident, end: IncidentEnd | undefined): string {
   const key = outcomeKey(seen?.healthy === true, end)
-  return key === 'healthy' || patched('incidents-compare-outcome-codes') ? key : (end?.lines[0] ?? '')
+  return key === 'healthy' || hasChange('incidents-compare-outcome-codes') ? key : (end?.lines[0] ?? '')
 }
 
 async function finish(

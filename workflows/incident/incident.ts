@@ -1,5 +1,5 @@
 import { ActivityFailure } from '@temporalio/common'
-import { CancellationScope, condition, patched, scheduleActivity, workflowInfo } from '@temporalio/workflow'
+import { CancellationScope, condition, scheduleActivity, workflowInfo } from '@temporalio/workflow'
 import { type Alert, alertNames, requesterOf } from '../../dsl/alerts/alert.ts'
 import { defined } from '../../dsl/util/json.ts'
 import { type RemedyRun, type Diagnosis, diagnosisOf } from '../../views/diagnosis.ts'
@@ -23,6 +23,7 @@ import { type RemedyOutcome, planRemedy, type PlannedRemedy, startRemedy } from 
 import { type IncidentEnd, isSameRemedy, respondTo } from './response.ts'
 
 import { type Findings, firstApproval, handOverOf, proposalOf } from './proposal.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 /** The proposal that the incident is waiting on. Offers with the same `key` count as the same question. */
 interface Offer {
@@ -86,7 +87,7 @@ export class Incident {
   }
 
   async answer(loaded: LoadedRun): Promise<IncidentEnd> {
-    this.#followsAlerts = !patched('incidents-follow-findings')
+    this.#followsAlerts = !hasChange('incidents-follow-findings')
     while (workflowInfo().historyLength < mostEvents) {
       const alerts = this.firing
       const next = await this.#look(loaded, alerts)

@@ -1,7 +1,6 @@
 import { ActivityFailure } from '@temporalio/common'
 import {
   defineQuery,
-  patched,
   proxyActivities,
   setCurrentDetails,
   setHandler,
@@ -37,6 +36,7 @@ import { runPreflight } from '../run/preflight-activity.ts'
 import { leaseTargetsOf, readLeases } from '../run/marks.ts'
 import { pacer } from '../run/pace.ts'
 import { memoOf, takeOptions } from '../run/run-memo.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 type Activities = {
   readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun>
@@ -88,7 +88,7 @@ async function planned(
   const madeMs = Date.now()
   const cluster = clusterOf(loaded)
   const marking = leaseTargetsOf(loaded, cluster)
-  const skipsRecovered = program.quorum === 'lost' && patched('plan-skips-recovered')
+  const skipsRecovered = program.quorum === 'lost' && hasChange('plan-skips-recovered')
   const looking = Promise.all([
     cluster === undefined ? undefined : clusterStatusIn(cluster),
     holderOf(loaded, cluster, key),

@@ -4,7 +4,7 @@ import {
   CancelledFailure,
   defaultPayloadConverter,
 } from '@temporalio/common'
-import { condition, patched, scheduleActivity } from '@temporalio/workflow'
+import { condition, scheduleActivity } from '@temporalio/workflow'
 import { recoveryLines } from '../../views/recovery.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
@@ -17,6 +17,7 @@ import { phaseWords } from '../decisions/offers.ts'
 import { asEndFailure } from './end-failure.ts'
 import type { RunSession } from './run-session.ts'
 import { questionView, notificationText } from '../../views/run/question.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 /** Schedules a notification. `summary` labels its row in the Temporal UI timeline. */
 export const notify = (request: NotifyRequest, summary: string): Promise<NoticeResult> =>
@@ -133,7 +134,7 @@ export async function withEndAnnounced(
     const end = asEndFailure(error)
     if (!(end instanceof ApplicationFailure || end instanceof CancelledFailure)) throw end
     // A run that failed to load does not know which events the channels subscribe to.
-    if (session.loaded ? session.loaded.announces !== undefined : patched('announce-a-refused-start')) {
+    if (session.loaded ? session.loaded.announces !== undefined : hasChange('announce-a-refused-start')) {
       if (!session.hasEnded)
         session.ended(end instanceof CancelledFailure ? 'cancelled' : 'failed', end.message)
       await announceEnd(session, 'failed', end.message)

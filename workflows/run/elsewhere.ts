@@ -1,6 +1,7 @@
-import { patched, scheduleActivity, workflowInfo } from '@temporalio/workflow'
+import { scheduleActivity, workflowInfo } from '@temporalio/workflow'
 import type { Json } from '../../dsl/program/program.ts'
 import type { ElsewhereRequest } from '../contract/ports.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 /**
  * Runs a single activity on other workers. An action starts this workflow and waits for its result, so that the guards
@@ -12,7 +13,7 @@ export async function quorateActivity(request: ElsewhereRequest): Promise<Json> 
   const isHarmless =
     ['quorate.notify', 'quorate.schedule'].includes(activity) && queue === workflowInfo().taskQueue
   // A worker that admits runs verifies that one of its own actions started this workflow.
-  if (!isHarmless && patched('workers-admit-activities'))
+  if (!isHarmless && hasChange('workers-admit-activities'))
     await scheduleActivity('quorate.ticket', [request], {
       startToCloseTimeout: '30s',
       retry: { initialInterval: '500ms', maximumInterval: '10s', maximumAttempts: 40 },

@@ -1,7 +1,6 @@
 import {
   defineSignal,
   getExternalWorkflowHandle,
-  patched,
   setHandler,
   upsertMemo,
   workflowInfo,
@@ -16,6 +15,7 @@ import type { LoadedRun } from '../contract/run-api.ts'
 import type { StepFailure } from '../interpreter/failure.ts'
 import { DownTracker } from './down-tracker.ts'
 import { memoOf } from './run-memo.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 /** Sent by a run to its fleet or incident. */
 const downInRun =
@@ -126,7 +126,7 @@ export class RunMembers {
     if (text === this.#published) return
     this.#published = text
     this.#onChange()
-    if (!patched('members-that-are-down')) return
+    if (!hasChange('members-that-are-down')) return
     upsertMemo({ down: down.length === 0 ? null : down })
     const { fleet, thread } = memoOf()
     const { parent, workflowId: run } = workflowInfo()

@@ -3,7 +3,6 @@ import {
   ActivityCancellationType,
   allHandlersFinished,
   condition,
-  patched,
   scheduleActivity,
   sleep,
 } from '@temporalio/workflow'
@@ -38,6 +37,7 @@ import type { RunSession } from './run-session.ts'
 import { Turns } from './turns.ts'
 import { shortened } from '../../dsl/util/text.ts'
 import { auditWaitMs } from '../../dsl/util/outage.ts'
+import { hasChange } from '../contract/old-histories.ts'
 
 /** Passes a run's state to its next execution. */
 export interface HandOver {
@@ -103,12 +103,12 @@ export class TemporalPorts implements Ports {
   }
 
   withdrewAtSkippable(): boolean {
-    return !patched('rollbacks-offer-to-skip')
+    return !hasChange('rollbacks-offer-to-skip')
   }
 
   checkCommands(message: string): Promise<string> | undefined {
     const run = this.#session.identity
-    if (commandsIn(message, run.cluster).length === 0 || !patched('named-commands-are-checked'))
+    if (commandsIn(message, run.cluster).length === 0 || !hasChange('named-commands-are-checked'))
       return undefined
     return this.#counted(() => runCommandCheck({ run, message }))
   }
