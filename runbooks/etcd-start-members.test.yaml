@@ -94,7 +94,14 @@ tests:
 
   - name: a host that does not answer is refused
     inputs: { members: [etcd-2] }
-    given: { etcd.survey: { hosts: [{ host: host-2, member: etcd-2, reachable: false, why: No route. }] } }
+    given:
+      {
+        etcd.survey:
+          {
+            hosts:
+              [{ host: host-2, member: etcd-2, reachable: false, why: No route., fenced: false, fenceDamaged: false }],
+          },
+      }
     expect: { end: failed, message: 'host-2 is unreachable: No route.', changes: [] }
 
   - name: a named member that runs is only watched

@@ -8,7 +8,7 @@ export const doctor: Command = {
   name: 'doctor',
   usage: '[--host HOST] [--notify] [--strict]',
   summary: 'check the installation and suggest fixes',
-  details: `Checks the settings, Temporal, the workers and their versions, the audit log, keys and their file permissions,
+  details: `Checks the settings, Temporal, the workers and their versions, open runs, the audit log, keys and their file permissions,
 schedules, notifications, and SSH login to each host. Run it as a worker's user, with that worker's settings. After \`quorate install\`,
 run it as root, which also checks the separation of the services. It changes nothing.
 

@@ -14,6 +14,7 @@ import { type Configuration, readConfiguration, settingNames } from '../../worke
 import { learnChannels, learnInventory, learnSettings } from '../../worker/settings/known-secrets.ts'
 import { loadOwn } from '../../worker/runbooks/own-actions.ts'
 import { ownRunbooks, readRunbooks } from '../../worker/runbooks/runbooks.ts'
+import { serveOwn } from '../../worker/runbooks/serve-own.ts'
 import { loadPolicy } from '../../worker/settings/policy.ts'
 import { unknownName } from '../command.ts'
 import { withConnection } from '../connection.ts'
@@ -32,6 +33,7 @@ import { checkNotifications } from './notices.ts'
 import { checkPolicy, checkStarts } from './policy.ts'
 import { checkAuditLog } from './record.ts'
 import { checkTemporal, checkWorkers } from './temporal.ts'
+import { checkOpenRuns } from './runs.ts'
 import { checkSchedules } from './schedules.ts'
 import { checkServices } from './services.ts'
 import { blockedRules } from '../alerts/check-rules.ts'
@@ -103,6 +105,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       findings.push(...found)
       const usable = found.some(({ state }) => state === 'problem') ? undefined : connection
       if (usable) await add('workers', () => checkWorkers(usable))
+      if (usable) await add('runs', async () => checkOpenRuns(usable, await actionsOf(configuration)))
       if (usable) await add('schedules', () => checkSchedules(usable))
       await add('record', () => checkAuditLog(configuration, usable))
       if (usable && rules) {
@@ -125,7 +128,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
   await add('services', () => checkServices(environment))
   const all = doctorChecks.flatMap((check) => {
     const found = findings.filter((one) => one.check === check)
-    return found.length > 0 || check === 'schedules' || check === 'services'
+    return found.length > 0 || ['runs', 'schedules', 'services'].includes(check)
       ? found
       : findingsOf(check).unknown('Could not run this check.', 'Fix the problems above first.')
   })
@@ -185,6 +188,10 @@ export function misspeltSettings(environment: NodeJS.ProcessEnv): readonly Docto
       : settings.warning(`QUORATE_${name} is not a known setting.`, `Did you mean QUORATE_${meant}?`)
   })
 }
+
+/** Returns the actions that a worker with these settings has. */
+const actionsOf = async ({ actions }: Configuration) =>
+  serveOwn(await loadOwn(actions, catalogue), catalogue).actions
 
 async function checkFiles({ policy, alerts, actions, runbooks }: Configuration) {
   await loadAlertRules(alerts)

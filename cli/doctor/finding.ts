@@ -3,6 +3,7 @@ export const doctorChecks = [
   'settings',
   'temporal',
   'workers',
+  'runs',
   'record',
   'keys',
   'policy',

@@ -21,5 +21,6 @@ export type RefusalCode =
   | 'expired'
   | 'too-large'
   | 'member-stopped'
+  | 'outdated-step'
   | 'not-admitted'
   | 'cancelled'

@@ -1,84 +1,189 @@
-import { existsSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import type { DoctorFinding } from '../../cli/doctor/finding.ts'
+import { requireWorker } from '../../client/connection.ts'
+import { Unreachable } from '../../client/errors.ts'
+import { approve, decide, failureOf, waitingOf } from '../hosts/decisions.ts'
+import { campaignTest } from '../support/breadth.ts'
 import { quorateProcess } from '../support/cli-process.ts'
+import { followUntilHealthy } from '../support/follow-advice.ts'
 import {
   lastRelease,
   parkContinuousBackup,
-  type Parked,
+  type ParkedChange,
   parkIncident,
+  parkMove,
   parkRecovery,
+  parkReplacement,
+  parkUpgrade,
   startReleasedWorld,
 } from '../support/open-runs.ts'
+import { until } from '../support/until.ts'
 import { reportOn } from '../support/witness.ts'
-import { type ServerProcess, workerProcess, type World } from '../support/world.ts'
-import { requireWorker } from '../../client/connection.ts'
-import { Unreachable } from '../../client/errors.ts'
+import {
+  type ServerProcess,
+  type Started,
+  startRun,
+  startWorld,
+  workerProcess,
+  type World,
+} from '../support/world.ts'
 
 /**
  * A replay runs no activities, so this tests the current actions with the programs and data left by the last release.
  */
 
 const withRelease = existsSync(lastRelease) ? describe : describe.skip
+const worker = { checkout: lastRelease }
 
-withRelease('work that a worker of the last release began is finished by a worker of today', () => {
+/** Stops the worker of the last release and starts one of today. */
+async function upgrade(world: World): Promise<ServerProcess> {
+  await world.worker.stop()
+  const today = workerProcess(world.environment, world.directory)
+  await today.start()
+  return today
+}
+
+/** Returns what today's doctor says about open runs. */
+async function findingsOnRuns({ environment }: World): Promise<readonly DoctorFinding[]> {
+  const { out } = await quorateProcess(['doctor', '--host', 'h1', '--json'], environment)
+  return (JSON.parse(out) as { findings: DoctorFinding[] }).findings.filter(({ check }) => check === 'runs')
+}
+
+/** Its first step has ended, so only the undo and the step after the approval count. */
+const outdated = `
+runbook: 1
+name: outdated
+title: Use what has been removed
+description: Stops a member, and then needs a former input and a former action.
+inputs: { cluster: { type: cluster } }
+cluster: \${{ inputs.cluster }}
+steps:
+  - { uses: snapshot.fits, with: { host: h5, storageVersion: '' } }
+  - uses: service.stop
+    with: { host: h5, alone: true }
+    undo:
+      - { uses: etcd.binary.check, with: { host: h5, version: 3.6.0 } }
+      - { uses: service.start, with: { host: h5 } }
+  - { id: consent, approve: { message: Go on? } }
+  - { id: plan, uses: recover.plan, with: { survivor: h5 }, onFailure: continue }
+  - { uses: service.start, with: { host: h5 } }
+`
+
+withRelease('a worker of today takes over from the last release', () => {
+  const runbooks = mkdtempSync(join(tmpdir(), 'quorate-outdated-'))
   let world: World
   let today: ServerProcess
-  let parked: Readonly<Record<'recovery' | 'incident' | 'backup', Parked>>
-  let upgradedMs: number
-  let besideOld: unknown
-  let clientOfOld: unknown
+  let move: ParkedChange
+  let custom: Started
+  let before: { findings: readonly DoctorFinding[]; worker: unknown; client: unknown }
 
   beforeAll(async () => {
-    world = await startReleasedWorld()
-    const [recovery, incident, backup] = await Promise.all([
-      parkRecovery(world),
-      parkIncident(world),
-      parkContinuousBackup(world),
+    writeFileSync(join(runbooks, 'outdated.yaml'), outdated)
+    world = await startWorld({ singles: ['edge'], worker, settings: { QUORATE_RUNBOOKS: runbooks } })
+    custom = await startRun(world.connection, 'outdated', { cluster: 'edge' })
+    ;[move] = await Promise.all([parkMove(world), waitingOf(custom)])
+    const [findings, beside, client] = await Promise.all([
+      findingsOnRuns(world),
+      workerProcess(world.environment, world.directory).start().catch(String),
+      requireWorker(world.connection).catch((error: unknown) => error),
     ])
-    parked = { recovery, incident, backup }
-    besideOld = await workerProcess(world.environment, world.directory).start().catch(String)
-    clientOfOld = await requireWorker(world.connection).catch((error: unknown) => error)
-    await world.worker.stop()
-    await backup.put('without-a-worker')
-    upgradedMs = Date.now()
-    today = workerProcess(world.environment, world.directory)
-    await today.start()
+    before = { findings, worker: beside, client }
+    today = await upgrade(world)
   })
   afterAll(async () => {
     await today?.stop()
     await world?.close()
+    rmSync(runbooks, { recursive: true })
   })
 
-  /** Returns the process IDs of the workers that handled a workflow's tasks before and after the upgrade. */
-  async function workersOf(id: string) {
-    const { events } = await world.connection.client.workflow.getHandle(id).fetchHistory()
-    const [before, after] = [new Set<number>(), new Set<number>()]
-    for (const { eventTime, ...event } of events ?? []) {
-      // A task's start event has no identity if another event arrived while the task was handling an update
-      // (Temporal's `convertSpeculativeWorkflowTaskToNormal`, service/history/workflow/workflow_task_state_machine.go).
-      const task = event.workflowTaskCompletedEventAttributes ?? event.activityTaskCompletedEventAttributes
-      const atMs = Number(eventTime?.seconds) * 1000 + (eventTime?.nanos ?? 0) / 1e6
-      if (task) (atMs < upgradedMs ? before : after).add(Number(/(\d+)@/.exec(task.identity ?? '')?.[1]))
-    }
-    return { before: [...before], after: [...after] }
-  }
-
-  test.each(['recovery', 'incident', 'backup'] as const)('the %s', async (name) => {
-    await parked[name].finish()
-    const { before, after } = await workersOf(parked[name].id)
-    expect(after).toEqual([today.pid()])
-    expect(before).toHaveLength(1)
-    expect(() => process.kill(before[0] ?? 0, 0)).toThrow('ESRCH')
+  test('it did not start beside the old worker, and a client gave that one no runs', () => {
+    expect(before.client).toBeInstanceOf(Unreachable)
+    expect(before.worker).toMatch(/ended at once.*cannot be shared.*quorate\/0\.4\.0/s)
   })
 
-  test('a worker of today did not start beside it, and a client gave it no runs', () => {
-    expect(clientOfOld).toBeInstanceOf(Unreachable)
-    expect(besideOld).toMatch(/ended at once.*cannot be shared.*quorate\/0\.4\.0/s)
+  test('doctor named only the run that needs what was removed', () => {
+    expect(before.findings).toMatchObject([{ state: 'problem' }])
+    expect(before.findings[0]?.text.split('\n')).toEqual([
+      expect.stringMatching(`roll back.* ${custom.id} .*etcd.binary.check`),
+      expect.stringMatching(`go on.* ${custom.id} .*recover.plan with survivor`),
+    ])
   })
 
-  test('the audit log that both have written is intact, and reports the recovery', async () => {
-    const { answer, recovery } = await reportOn(world.environment, parked.recovery.id)
-    expect([answer.outcome, recovery?.source?.kind]).toEqual(['done', 'snapshot'])
+  test('a waiting move is rolled back', () => move.rollBack())
+
+  test('a run that needs what was removed pauses, and etcd-inspect leads out', async () => {
+    await approve(custom)
+    await until('the pause', async () => (await waitingOf(custom)).approval === undefined)
+    const { failure } = await waitingOf(custom)
+    expect(failure).toMatchObject({ step: 'plan', kind: 'refused', code: 'outdated-step' })
+    expect(failure.message).toContain('`quorate run etcd-inspect -c edge`')
+    await decide(custom, 'rollback')
+    await until('the rollback to stop', async () => (await waitingOf(custom)).note !== undefined)
+    expect((await waitingOf(custom)).note).toContain('etcd.binary.check')
+    await decide(custom, 'abort')
+    expect((await failureOf(custom)).type).toBe('RunAborted')
+    expect(await followUntilHealthy({ ...world, cluster: 'edge' })).toHaveLength(1)
+  })
+
+  test('the audit log that both have written is intact', async () => {
     expect(await quorateProcess(['audit', 'verify'], world.environment)).toMatchObject({ code: 0 })
+  })
+})
+
+withRelease('the runs of the last release', () => {
+  test('no step of its move, replacement or upgrade needs anything that is gone', async () => {
+    const names = ['etcd-migrate-node', 'etcd-replace-member', 'etcd-rolling-upgrade']
+    const files = names.map((name) => join(lastRelease, 'runbooks', `${name}.yaml`))
+    expect(await quorateProcess(['lint', ...files], {})).toMatchObject({ code: 0 })
+  })
+
+  for (const [name, park, end] of [
+    ['move', parkMove, 'finish'],
+    ['replacement', parkReplacement, 'finish'],
+    ['replacement', parkReplacement, 'rollBack'],
+    ['upgrade', parkUpgrade, 'finish'],
+    ['upgrade', parkUpgrade, 'rollBack'],
+  ] as const)
+    campaignTest(`a waiting ${name}: ${end}`, async () => {
+      const world = await startWorld({ worker, version: name === 'upgrade' ? '3.5' : '3.6' })
+      let today: ServerProcess | undefined
+      try {
+        const parked = await park(world)
+        expect(await findingsOnRuns(world)).toMatchObject([{ state: 'ok' }])
+        today = await upgrade(world)
+        await parked[end]()
+      } finally {
+        await today?.stop()
+        await world.close()
+      }
+    })
+
+  campaignTest('a prepared recovery, an incident and a continuous backup are finished', async () => {
+    const world = await startReleasedWorld()
+    let today: ServerProcess | undefined
+    try {
+      const parked = await Promise.all([
+        parkRecovery(world),
+        parkIncident(world),
+        parkContinuousBackup(world),
+      ])
+      const [{ id }, , backup] = parked
+      await until('the recovery to be prepared', async () =>
+        (await findingsOnRuns(world)).every(({ state }) => state === 'ok'),
+      )
+      await world.worker.stop()
+      await backup.put('without-a-worker')
+      today = await upgrade(world)
+      for (const work of parked) await work.finish()
+      const { answer, recovery } = await reportOn(world.environment, id)
+      expect([answer.outcome, recovery?.source?.kind]).toEqual(['done', 'snapshot'])
+      expect(await quorateProcess(['audit', 'verify'], world.environment)).toMatchObject({ code: 0 })
+    } finally {
+      await today?.stop()
+      await world.close()
+    }
   })
 })

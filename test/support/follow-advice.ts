@@ -10,10 +10,12 @@ import type { NextStep } from '../../activities/engine/action/advice.ts'
 interface Advised {
   readonly connection: TemporalConnection
   readonly environment: Readonly<Record<string, string>>
+  /** Default: `demo`. */
+  readonly cluster?: string
 }
 
-async function inspect({ connection }: Advised) {
-  const { outputs } = await (await startRun(connection, 'etcd-inspect', { cluster: 'demo' })).result()
+async function inspect({ connection, cluster = 'demo' }: Advised) {
+  const { outputs } = await (await startRun(connection, 'etcd-inspect', { cluster })).result()
   return { advice: [outputs['advice']].flat().map(String), next: surveyed.shape.next.parse(outputs['next']) }
 }
 

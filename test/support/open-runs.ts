@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '@jest/globals'
 import { listRuns } from '../../client/run.ts'
@@ -7,13 +7,14 @@ import { cacheDirectory } from '../../lab/programs/binaries.ts'
 import { fill } from '../../lab/writer.ts'
 import { readWholeTimes } from '../../worker/steps/continuous-backup.ts'
 import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
-import { approve, waitingOf } from '../hosts/decisions.ts'
+import { approve, begun, decide, failureOf, waitingOf } from '../hosts/decisions.ts'
 import { lastReleaseIn } from '../versions.mjs'
 import { firing, startReceiver } from './alerts.ts'
+import { offerVersion } from './binaries.ts'
 import { ageSettings, otherClient } from './keys.ts'
 import { untilSound } from './membership.ts'
 import { eventually, until } from './until.ts'
-import { runWithId, startRun, startWorld, statusOf, withClient, type World } from './world.ts'
+import { runWithId, startRun, startWorld, statusOf, whoIsWhere, withClient, type World } from './world.ts'
 
 /** A built checkout of the last release. `npm run test:full` provides it. */
 export const lastRelease = lastReleaseIn(cacheDirectory())
@@ -26,6 +27,81 @@ export const startReleasedWorld = (): Promise<World> =>
 export interface Parked {
   readonly id: string
   finish(): Promise<void>
+}
+
+/** A move, replacement or upgrade of `demo` that waits after it has changed the cluster. */
+export interface ParkedChange extends Parked {
+  /** Instead of `finish`: rolls it back on the current worker and checks it. */
+  rollBack(): Promise<void>
+}
+
+const demoOf = (world: World) => ({ endpoints: world.endpoints.slice(0, 4) })
+
+/** Takes etcd-1 to h4, and leaves the run waiting because a file has appeared in the data directory there. */
+async function parkOnSpare(world: World, runbook: string, firstChange: string): Promise<ParkedChange> {
+  await fill(world.endpoints.slice(0, 3), 200)
+  const inputs = { cluster: 'demo', member: 'etcd-1', to: 'h4', stable: '500ms' }
+  const run = await startRun(world.connection, runbook, inputs)
+  await begun(run, firstChange)
+  const obstacle = join(world.lab.host('h4').layout.dataDir, 'member')
+  mkdirSync(obstacle, { recursive: true })
+  writeFileSync(join(obstacle, 'other'), '')
+  expect((await waitingOf(run)).offers).toEqual(expect.arrayContaining(['retry', 'rollback']))
+  const expectOn = async (host: string) => {
+    await untilSound(demoOf(world), 3)
+    expect(whoIsWhere(world).hosts['etcd-1']).toBe(host)
+    expect(await withClient({ endpoints: world.endpoints.slice(1, 3) }, (client) => client.count())).toBe(200)
+  }
+  return {
+    id: run.id,
+    async finish() {
+      rmSync(obstacle, { recursive: true })
+      await decide(run, 'retry')
+      await run.result()
+      await expectOn('h4')
+    },
+    async rollBack() {
+      await decide(run, 'rollback')
+      expect((await failureOf(run)).type).toBe('RunRolledBack')
+      await expectOn('h1')
+    },
+  }
+}
+
+export const parkMove = (world: World) => parkOnSpare(world, 'etcd-migrate-node', 'warm')
+
+export const parkReplacement = (world: World) => parkOnSpare(world, 'etcd-replace-member', 'backup')
+
+/** Upgrades a cluster of etcd 3.5, and leaves the run waiting for approval of the last member. */
+export async function parkUpgrade(world: World): Promise<ParkedChange> {
+  const version = await offerVersion(world, '3.6')
+  const run = await startRun(world.connection, 'etcd-rolling-upgrade', {
+    cluster: 'demo',
+    version,
+    soak: '500ms',
+  })
+  expect((await waitingOf(run)).failure.step).toMatch(/last$/)
+  return {
+    id: run.id,
+    async finish() {
+      await approve(run)
+      expect((await run.result()).outputs).toMatchObject({
+        to: version,
+        clusterVersion: '3.6.0',
+        agree: true,
+      })
+    },
+    async rollBack() {
+      await decide(run, 'rollback')
+      expect((await failureOf(run)).type).toBe('RunRolledBack')
+      const { outputs } = await (
+        await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' })
+      ).result()
+      expect(outputs['healthy']).toBe(true)
+      expect(JSON.stringify(outputs['members'])).toContain('3.5.')
+      expect(JSON.stringify(outputs['members'])).not.toContain(version)
+    },
+  }
 }
 
 /** Wipes all data of `demo` and leaves its recovery waiting for approval, with the restore staged. */

@@ -1,6 +1,6 @@
 import { Context } from '@temporalio/activity'
 import { ApplicationFailure } from '@temporalio/common'
-import type { Action, ActionContext, Progress } from '../../activities/engine/action/action.ts'
+import type { ActionContext, Progress } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
 import { type Attempt, awaitAdmission, executeAction } from '../../activities/engine/execute/execute.ts'
@@ -41,6 +41,7 @@ import { beginFleet, beginRun } from '../start/begin-run.ts'
 import type { ClusterRequest, DurationsRequest, PreviewRequest } from '../../workflows/contract/plan.ts'
 import { readPastDurations } from '../start/durations.ts'
 import { runExternalActivity } from './elsewhere.ts'
+import { actionOrRefusal } from './outdated.ts'
 import { attemptNumber } from './hand-back.ts'
 import { isShutdown, withExplainedReason } from './interruption.ts'
 import { beginIncident, readRemedyFacts } from '../alerts/incidents.ts'
@@ -72,10 +73,16 @@ export interface ActivityOptions extends WorkerParts {
 
 /** Returns all of a worker's activities: one for each action in the catalogue, plus the engine's own. */
 export function createActivities(options: ActivityOptions): object {
-  const actions = [...options.catalogue].map(
-    ([name, action]) => [name, activityFor(action, options)] as const,
+  const actions = [...options.catalogue.keys()].map(
+    (name) => [name, (request: ActionRequest) => performStep(name, request, options)] as const,
   )
-  return { ...Object.fromEntries(actions), ...openActivities(options), ...gatedActivities(options) }
+  return {
+    ...Object.fromEntries(actions),
+    ...openActivities(options),
+    ...gatedActivities(options),
+    // Temporal calls this for any other name: an action of a run that an earlier version started.
+    default: (request: ActionRequest) => performStep(Context.current().info.activityType, request, options),
+  }
 }
 
 /** Returns the engine's activities that need no admission by the gate. None of them contacts a host. */
@@ -201,22 +208,21 @@ async function notify(
   return result
 }
 
-function activityFor(action: Action, options: ActivityOptions) {
-  const { environment, gate, hooks = [] } = options
-  return async (request: ActionRequest): Promise<Json> => {
-    // Admission queries Temporal and the audit log, which can be slow.
-    const attempt = attemptOf(request, options)
-    const admitted = await withRedaction(() =>
-      withHeartbeat((_signal, show) =>
-        awaitAdmission(action, attempt, show, () => gate.action(action, request)),
-      ),
-    )
-    return withHooks(hooks, { action, request }, () =>
-      withRedaction(() => executeAction(action, request, environment, { ...attempt, ...admitted })).catch(
-        rethrow,
-      ),
-    )
-  }
+async function performStep(name: string, request: ActionRequest, options: ActivityOptions): Promise<Json> {
+  const { catalogue, environment, gate, hooks = [] } = options
+  const action = await actionOrRefusal(name, catalogue.get(name), request, environment)
+  // Admission queries Temporal and the audit log, which can be slow.
+  const attempt = attemptOf(request, options)
+  const admitted = await withRedaction(() =>
+    withHeartbeat((_signal, show) =>
+      awaitAdmission(action, attempt, show, () => gate.action(action, request)),
+    ),
+  )
+  return withHooks(hooks, { action, request }, () =>
+    withRedaction(() => executeAction(action, request, environment, { ...attempt, ...admitted })).catch(
+      rethrow,
+    ),
+  )
 }
 
 function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {

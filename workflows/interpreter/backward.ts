@@ -1,3 +1,4 @@
+import { outdatedStep } from '../../dsl/program/outdated.ts'
 import type { Step } from '../../dsl/program/program.ts'
 import type { Tally } from '../contract/run-api.ts'
 import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
@@ -66,7 +67,8 @@ export class Backward implements Direction {
 
   async handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'> {
     const at = { step, context }
-    if (step.onFailure === 'continue') return passOver(this.#run, this, at, 'failed', failure.message)
+    if (step.onFailure === 'continue' && failure.code !== outdatedStep)
+      return passOver(this.#run, this, at, 'failed', failure.message)
     const isUntouched = !this.#changed && !this.#wasTried(context)
     // A skippable step may be on a dead host. Withdrawing would then make the rollback impossible.
     if (isUntouched && (!step.skippable || this.#run.ports.withdrewAtSkippable?.()))

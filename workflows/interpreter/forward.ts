@@ -1,3 +1,4 @@
+import { outdatedStep } from '../../dsl/program/outdated.ts'
 import { isQuestion, type OnFailure, type Step } from '../../dsl/program/program.ts'
 import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { defined } from '../../dsl/util/json.ts'
@@ -159,6 +160,11 @@ export class Forward implements Direction {
     const { watch, memory } = this.#run
     if (watch && failure.code === memberStopped && !memory.rollback)
       return this.#askAboutMembers(failed, watch)
+    if (failure.code === outdatedStep && !memory.rollback)
+      return this.#whileOthersWait(failed, async () => {
+        if (this.#run.early?.isOpen) await this.#run.early.withdraw()
+        return this.#askAboutFailure(failed)
+      })
     const saidNo = this.#saidNo
     this.#saidNo = false
     if (!this.#run.memory.rollback && !this.#decided && !saidNo) {
