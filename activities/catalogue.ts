@@ -1,4 +1,4 @@
-import type { Action } from './engine/action/action.ts'
+import { type Action, asInternal } from './engine/action/action.ts'
 import { plugins } from './plugins.ts'
 import { clusterDiagnose } from './custom/cluster-diagnose.ts'
 import { clusterInspect } from './custom/cluster-inspect.ts'
@@ -22,7 +22,7 @@ const all: readonly Action[] = [
   fileRestore,
   inventoryAdd,
   inventoryRemove,
-  inventoryReturn,
+  asInternal(inventoryReturn),
   inventoryMove,
   ...Object.values(plugins).flatMap(({ actions }) => actions),
 ]

@@ -1,4 +1,4 @@
-import type { Action } from '../engine/action/action.ts'
+import { type Action, asInternal } from '../engine/action/action.ts'
 import { backup } from './backup/snapshots/backup.ts'
 import { backupList } from './backup/snapshots/list.ts'
 import { bootstrapCheck } from './operations/bootstrap/check.ts'
@@ -95,26 +95,21 @@ import { leasesEnd } from './applications/leases/end.ts'
 import { leasesReplace, survivorLeases } from './recovery/restore/replace-leases.ts'
 import { snapshotExport } from './recovery/restore/export.ts'
 
-/** The list is explicit so that the type checker, search and other tools can see it. */
-export const etcdActions: readonly Action[] = [
-  leftoversList,
-  leftoversRemove,
+// The lists are explicit so that the type checker, search and other tools can see them.
+
+/** The actions in the reference, for anyone's runbooks. */
+const documented = [
   inspect,
-  destinationCheck,
   keysCount,
   backup,
   leaderMove,
   memberUpdate,
-  configWrite,
   configSet,
   configRestore,
   memberAdd,
-  memberDown,
-  memberPlan,
   memberPromote,
   memberRemove,
   memberWithdraw,
-  inventoryLeftOut,
   serviceJoin,
   serviceStatus,
   serviceStop,
@@ -128,10 +123,37 @@ export const etcdActions: readonly Action[] = [
   backupList,
   backupPrune,
   backupDrill,
-  backupPoint,
-  backupTimelines,
   timelineBegin,
   timelineCancel,
+  snapshotVerify,
+  probeWrite,
+  survey,
+  maintenanceEstimate,
+  compact,
+  defragment,
+  alarmDisarm,
+  copy,
+  cancelCopy,
+  firewallPorts,
+  hostsFile,
+  haproxyBackends,
+  kubeApiserver,
+  prometheusTargets,
+  clientsCheck,
+  patroniHosts,
+  patroniInspect,
+]
+
+const buildingBlocks = [
+  leftoversList,
+  leftoversRemove,
+  destinationCheck,
+  configWrite,
+  memberDown,
+  memberPlan,
+  inventoryLeftOut,
+  backupPoint,
+  backupTimelines,
   changesApply,
   leasesReplace,
   survivorLeases,
@@ -142,7 +164,6 @@ export const etcdActions: readonly Action[] = [
   keysPut,
   keysUndo,
   keysDiscard,
-  snapshotVerify,
   snapshotDistribute,
   snapshotDiscard,
   snapshotExport,
@@ -157,15 +178,7 @@ export const etcdActions: readonly Action[] = [
   survivorForce,
   stageSnapshot,
   restoreSnapshot,
-  probeWrite,
-  survey,
   maintenancePlan,
-  maintenanceEstimate,
-  compact,
-  defragment,
-  alarmDisarm,
-  copy,
-  cancelCopy,
   same,
   setAside,
   restore,
@@ -192,14 +205,6 @@ export const etcdActions: readonly Action[] = [
   redirect,
   redirectEnd,
   source,
-  firewallPorts,
-  hostsFile,
-  haproxyBackends,
-  kubeApiserver,
-  prometheusTargets,
-  clientsCheck,
-  patroniHosts,
-  patroniInspect,
   patroniHolds,
   patroniResume,
   bootstrapCheck,
@@ -212,3 +217,5 @@ export const etcdActions: readonly Action[] = [
   bootstrapStart,
   bootstrapStop,
 ]
+
+export const etcdActions: readonly Action[] = [...documented, ...buildingBlocks.map(asInternal)]

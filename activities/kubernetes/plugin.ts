@@ -1,3 +1,4 @@
+import { asInternal } from '../engine/action/action.ts'
 import type { Plugin } from '../engine/action/plugin.ts'
 import { kubernetesInspect } from './inspect.ts'
 import { kubeadmSettingsRead, kubeadmSettingsSet } from './kubeadm-settings.ts'
@@ -10,11 +11,13 @@ export const kubernetesPlugin: Plugin = {
     kubernetesInspect,
     kubernetesStop,
     kubernetesStart,
-    kubeletRestart,
-    kubernetesPods,
-    kubernetesUnknownPods,
-    kubernetesLost,
-    kubeadmSettingsRead,
-    kubeadmSettingsSet,
+    ...[
+      kubeletRestart,
+      kubernetesPods,
+      kubernetesUnknownPods,
+      kubernetesLost,
+      kubeadmSettingsRead,
+      kubeadmSettingsSet,
+    ].map(asInternal),
   ],
 }

@@ -13,7 +13,9 @@ export const actions: Command = {
   async run({ positionals, flags, terminal, environment }) {
     const { catalogue, problems } = await loadActions(environment)
     problems.forEach((problem) => terminal.err(problem))
-    const all = [...catalogue.values()].toSorted((left, right) => (left.name < right.name ? -1 : 1))
+    const all = [...catalogue.values()]
+      .filter(({ internal }) => !internal)
+      .toSorted((left, right) => (left.name < right.name ? -1 : 1))
     const [name] = positionals
     const action = name === undefined ? undefined : catalogue.get(name)
     if (name !== undefined && action === undefined) throw unknownName('action', name, [...catalogue.keys()])
@@ -31,6 +33,7 @@ function page(action: ActionSpec, columns: number): string {
   const required = preconditions.flatMap(({ requires }) => hanging(`- ${requires}`, columns, '  ', 4))
   const sections = [
     [`${name} (${effect}): ${title}`],
+    ...(action.internal ? [['Internal to the library: any release can change or remove it.']] : []),
     wrapped(doc, columns),
     ...(required.length === 0 ? [] : [['Preconditions:', ...required]]),
     ['Input (with):', ...fieldLines(input)],

@@ -4,8 +4,11 @@ import { effectNotAllowed } from './compile-around.ts'
 import { compileCondition } from './compile-expression.ts'
 import { compileTemplate, type CompiledTemplate, templateIn } from './compile-template.ts'
 import { compileDuration } from './compile-wait.ts'
-import { complain, outputType, pin, type Compiler, type TypeScope } from './compiler.ts'
+import { complain, outputType, pin, type Compiler, type TypeScope, warnOfInternal } from './compiler.ts'
 import { inheritInputs } from './given-inputs.ts'
+import type { PluginDeclaration } from '../plugin/declaration.ts'
+import { declarations } from '../plugins.ts'
+import { removedActionsAdvice } from '../program/outdated.ts'
 import { parseDuration } from '../util/duration.ts'
 import { suggest } from '../util/near.ts'
 import type { Template } from '../program/program.ts'
@@ -109,6 +112,7 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
   const action = catalogue.get(name)
   if (action !== undefined) {
     pin(compiler, action)
+    if (action.internal) warnOfInternal(compiler, node.range, `Action "${name}"`)
     return action
   }
   const file = catalogue.broken?.get(name)
@@ -117,8 +121,12 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
     const hint = `Run \`quorate lint ${file}\` to list them, and restart the worker after fixing them.`
     return complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint })
   }
+  if (declarations.some((plugin: PluginDeclaration) => plugin.removedActions?.includes(name))) {
+    const message = `Action "${name}" has been removed.`
+    return complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint: removedActionsAdvice })
+  }
   const message = `Unknown action "${name}".`
-  const hint = `${suggest(name, catalogue.keys()) ?? ''} \`quorate actions\` lists all ${catalogue.size} actions. Custom actions are loaded from QUORATE_ACTIONS.`
+  const hint = `${suggest(name, catalogue.keys()) ?? ''} \`quorate actions\` lists the actions. Custom actions are loaded from QUORATE_ACTIONS.`
   return complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint: hint.trim() })
 }
 

@@ -11,6 +11,7 @@ import {
   type Library,
   type RunbookText,
   type Shared,
+  warnOfInternal,
 } from './compiler.ts'
 import { suggest } from '../util/near.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
@@ -20,7 +21,7 @@ import { readYaml } from '../yaml/read-yaml.ts'
 import { nameOnItsLine } from '../yaml/top-keys.ts'
 import { rewrittenValues } from '../yaml/rewritten-values.ts'
 import { sortProblems, type ProblemDetails } from '../yaml/source.ts'
-import { stringIn, type YamlFile, type YamlNode } from '../yaml/yaml-node.ts'
+import { childOf, stringIn, type YamlFile, type YamlNode } from '../yaml/yaml-node.ts'
 import { defined } from '../util/json.ts'
 import { mapInner } from '../program/every-step.ts'
 
@@ -107,6 +108,8 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
     const hint = 'Add "quorum: lost" at the top of this runbook.'
     return complain(compiler, node.range, { code: 'CALL', message, hint })
   }
+  if (text.builtIn && childOf(yaml.value.root, 'internal'))
+    warnOfInternal(compiler, node.range, `Part "${name}"`)
   // A part inherits `onFailure` and `quorum` from its caller. A runbook compiles the same way for every caller.
   const { onFailure: _ofCall, ...forRunbook } = block
   const place: CallPlace = isPartFile(yaml.value.root)

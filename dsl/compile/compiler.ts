@@ -26,6 +26,8 @@ export interface RunbookText {
   readonly text: string
   /** Another file that defines a runbook with the same name. A runbook with an ambiguous name cannot be called. */
   readonly also?: string
+  /** Set for a file of Quorate's own library. */
+  readonly builtIn?: true
 }
 
 /** The runbooks that can be called, by name. */
@@ -175,6 +177,15 @@ export function complain(compiler: Compiler, range: Range, complaint: ProblemDet
 
 export function warn({ source, shared }: Compiler, range: Range, warning: ProblemDetails): void {
   shared.warnings.push(problemAt(source, range, warning))
+}
+
+/** Warns about the use of an internal action or part, except in the library's own files. */
+export function warnOfInternal(compiler: Compiler, range: Range, subject: string): void {
+  const user = compiler.shared.library.get(compiler.path.at(-1) ?? '')
+  if (user?.builtIn && user.file === compiler.source.file) return
+  const message = `${subject} is internal to the library, and any release can change or remove it.`
+  const hint = 'Call a library runbook instead, or run `quorate lint` before each upgrade.'
+  warn(compiler, range, { code: 'INTERNAL', message, hint })
 }
 
 /** Reports a duration without a unit, which is read as milliseconds. Below a second, it was surely meant as seconds. */

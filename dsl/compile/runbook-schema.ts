@@ -101,6 +101,10 @@ export const partSchema = z.strictObject({
   name: z.string().regex(/^[a-z][a-z0-9]*(\.[a-z0-9]+(-[a-z0-9]+)*)+$/, {
     error: 'A part name must consist of lowercase letters, digits, dashes and a dot, as in web.take-out.',
   }),
+  internal: z
+    .literal(true)
+    .describe('Marks a part of the built-in library that any release can change or remove.')
+    .optional(),
   description,
   inputs,
   with: givenInputs,

@@ -3,6 +3,7 @@ import type { PluginDeclaration } from '../plugin/declaration.ts'
 export const etcd = {
   name: 'etcd',
   askFirst: { 'etcd-recover': { prepare: 'false' } },
+  removedActions: ['etcd.binary.check', 'snapshot.fits'],
   system: {
     actions: { health: 'etcd.inspect', diagnosis: 'etcd.survey' },
     statusKey: 'etcd',

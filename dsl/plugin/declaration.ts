@@ -9,6 +9,8 @@ export interface PluginDeclaration {
   readonly system?: SystemDeclaration
   /** By runbook: inputs that make it ask before its first change, so that a proposal's approval carries over. */
   readonly askFirst?: Readonly<Record<string, TypedInputs>>
+  /** Actions of earlier releases that no longer exist. An error about one names the upgrade step. */
+  readonly removedActions?: readonly string[]
 }
 
 export interface SystemDeclaration {

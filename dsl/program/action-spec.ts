@@ -31,6 +31,8 @@ export interface ActionSpec extends PinnedAction {
   readonly output: JsonSchema
   /** Set if each step declares the type of the output `returned` in its input `returns` (see `returned.ts`). */
   readonly typedByStep?: true
+  /** Set for a building block of the library, which any release can change or remove. */
+  readonly internal?: true
   readonly preconditions?: readonly PreconditionSpec[]
   /** The engine's preconditions that this action can satisfy. */
   readonly establishes?: readonly string[]

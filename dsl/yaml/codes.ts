@@ -36,6 +36,8 @@ export const codes = {
     'Warning: `| head`, `| grep -q` and `yes |` cut off the command that writes to the pipe. In a script that has one of them, only the last command of each pipeline can therefore stop the script. Use `| sed -n 1p` and `| grep … >/dev/null`, which read all of their input.',
   LITERAL:
     'Warning: the value is compared literally, but it looks like a list of names or a regular expression. Separate list items with commas. In the `match` of an alert rule, only `*` is special; write one rule for each alternative.',
+  INTERNAL:
+    'Warning: the action or part is a building block of the library. It is not in the reference, and any release can change or remove it.',
   NO_UNIT:
     'Warning: a duration is written as a plain number, which is interpreted as milliseconds. Add a unit, as in 10s or 10ms. Plain numbers are meant for programs that send JSON. One below 1000 is an error.',
   STEP_KIND:

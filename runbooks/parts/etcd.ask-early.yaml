@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.ask-early
+internal: true
 description: Asks for approval of a restore without waiting for the answer. etcd.ask-recovery must follow.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.ask-failover
+internal: true
 description: Asks before the reboot of a host that has a Patroni primary. This cannot be approved in advance.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.ask-outage
+internal: true
 description: Asks for approval before the only member of a cluster is stopped.
 inputs:
   cluster: { type: cluster }

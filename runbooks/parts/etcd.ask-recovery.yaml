@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.ask-recovery
+internal: true
 description: Ask for approval. It covers the whole recovery. Aborting or cancelling removes the snapshot copies.
 inputs:
   cluster: { type: cluster }

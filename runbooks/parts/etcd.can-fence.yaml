@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.can-fence
+internal: true
 description: Checks that a member can be prevented from running again. Returns the outputs of etcd.member.down.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.can-join
+internal: true
 description: Checks that a new member can run on a host.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.can-stop
+internal: true
 description: >-
   Checks that the cluster can tolerate losing a member and that the run is able to stop every member. Returns the
   outputs of etcd.inspect.

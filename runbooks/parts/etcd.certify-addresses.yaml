@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.certify-addresses
+internal: true
 description: Installs certificates on a host that cover both its old and its new address.
 inputs:
   cluster: { type: cluster }

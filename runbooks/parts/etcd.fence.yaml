@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.fence
+internal: true
 description: Stops every reachable old member and prevents it from starting. A rollback undoes both, but keeps earlier fences.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.in-step
+internal: true
 description: Waits until a member that is running a different version has the same data as the others.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.leave-host
+internal: true
 description: Fences the old host of a stopped member and gives the other members its new address.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.match-version
+internal: true
 description: Installs the members' etcd version on a spare. A rollback restores the previous version.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.note-address
+internal: true
 description: Records the new address of a host in the inventory. A rollback restores the old one.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.patroni-outcome
+internal: true
 description: States Patroni's primaries and timelines before and after a change.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.prepare-restore
+internal: true
 description: Stages the chosen data on the hosts, asks for approval and checks that the approval is still valid.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.prepare-snapshot
+internal: true
 description: >-
   Creates a verified snapshot of a backed-up state, including the changes from the continuous backup. The caller
   removes the copies with snapshot.discard.

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.put-certificates
+internal: true
 description: Installs the certificates that etcd.try-settings copied to the host.
 inputs:
   cluster: { type: cluster }

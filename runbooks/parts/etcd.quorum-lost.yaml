@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.quorum-lost
+internal: true
 description: Confirms that quorum is lost. Returns the outputs of recover.survey.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.release-locks
+internal: true
 description: After a restore, ends the replaced leases on time and gives Patroni a primary. A failure leaves the locks held.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.replace-cluster
+internal: true
 description: Fences the old members, activates the staged data, starts it as a new cluster and verifies the result.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.retire-endpoint
+internal: true
 description: Announces that a client endpoint goes away, and keeps it until Patroni knows another.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.stage-version
+internal: true
 description: Takes a backup and installs a version alongside the running one. Returns the outputs of etcd.backup.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.start-copy
+internal: true
 description: Starts a member on another host from a copy of its data.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.try-backup
+internal: true
 description: Takes a backup. If that fails, only sends a notification and returns empty outputs.
 inputs:
   cluster: { type: cluster }

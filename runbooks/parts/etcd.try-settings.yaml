@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.try-settings
+internal: true
 description: Copies new certificates to a host and tests its new configuration with a throwaway etcd.
 inputs:
   cluster: { type: cluster }

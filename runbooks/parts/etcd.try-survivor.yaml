@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.try-survivor
+internal: true
 description: Fences the members, reads their data and snapshots the best copy. Returns the updated recovery choice.
 inputs:
   cluster: { type: cluster }

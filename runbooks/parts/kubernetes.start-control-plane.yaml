@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: kubernetes.start-control-plane
+internal: true
 description: Starts the control plane after an etcd restore and finds the objects and pods that were lost.
 inputs:
   cluster: { type: cluster }

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: kubernetes.start-everywhere
+internal: true
 description: Starts control plane components on all hosts at once.
 inputs:
   cluster: { type: cluster }

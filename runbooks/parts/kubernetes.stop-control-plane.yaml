@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: kubernetes.stop-control-plane
+internal: true
 description: Stops the control plane on all of its hosts. A rollback starts the control plane again.
 inputs:
   cluster: { type: cluster }

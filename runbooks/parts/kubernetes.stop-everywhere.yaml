@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: kubernetes.stop-everywhere
+internal: true
 description: Stops control plane components on all hosts at once. A rollback starts them.
 inputs:
   cluster: { type: cluster }

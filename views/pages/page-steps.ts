@@ -19,6 +19,8 @@ export interface ProgramWithSource {
   readonly program: Program
   /** The runbook's source lines. Comments above steps are included in the page. */
   readonly lines: readonly string[]
+  /** As in `Origin`. */
+  readonly internal?: ReadonlySet<string> | undefined
 }
 
 /** Formats all steps as nested lists, with their conditions, checks and undo steps. */
@@ -37,15 +39,17 @@ function listOf(source: ProgramWithSource, steps: readonly Step[]): readonly str
 const indented = (lines: readonly string[], width: number): readonly string[] =>
   lines.map((line) => (line === '' ? '' : ' '.repeat(width) + line))
 
-function headOf({ program, lines }: ProgramWithSource, step: Step): readonly string[] {
+function headOf(source: ProgramWithSource, step: Step): readonly string[] {
+  const { program, lines } = source
   const title = `**${stepTitle(step, program.actions, proseOf)}**`
   const comment = commentAbove(lines, step)
-  return [`${title}${kindOf(program, step)}`, ...(comment === '' ? [] : ['', comment, ''])]
+  return [`${title}${kindOf(source, step)}`, ...(comment === '' ? [] : ['', comment, ''])]
 }
 
-function kindOf({ actions }: Program, step: Step): string {
-  if (step.kind === 'uses') return ` · ${actionLink(step.uses)}${effectNote(actions[step.uses]?.effect)}`
-  if (step.kind === 'gate') return ` · gate on ${actionLink(step.gate)}`
+function kindOf({ program: { actions }, internal }: ProgramWithSource, step: Step): string {
+  const named = (name: string) => (internal?.has(name) ? inlineCode(name) : actionLink(name))
+  if (step.kind === 'uses') return ` · ${named(step.uses)}${effectNote(actions[step.uses]?.effect)}`
+  if (step.kind === 'gate') return ` · gate on ${named(step.gate)}`
   if (step.kind === 'call')
     return step.part ? ` · part ${inlineCode(step.call)}` : ` · runbook [${step.call}](${step.call}.md)`
   if (step.kind === 'wait') return ` · waits ${waitedFor(step)}`

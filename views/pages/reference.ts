@@ -21,13 +21,17 @@ export interface Reference {
 export function referencePages(reference: Reference): Readonly<Record<string, string>> {
   const { actions, runbooks, madeBy, about } = reference
   const programs = runbooks.map(({ program }) => program)
+  const internal = new Set(actions.filter((action) => action.internal).map(({ name }) => name))
   const pages = runbooks.map(
     ({ program, text, ...origin }) =>
-      [`runbooks/${program.name}.md`, runbookPage(program, text, { madeBy, ...origin })] as const,
+      [`runbooks/${program.name}.md`, runbookPage(program, text, { madeBy, internal, ...origin })] as const,
   )
   const intro = `${about} \`quorate runbooks\` lists them in the terminal.`
   return {
-    'actions.md': actionsPage(actions, madeBy),
+    'actions.md': actionsPage(
+      actions.filter(({ name }) => !internal.has(name)),
+      madeBy,
+    ),
     'runbooks/README.md': runbooksIndex(programs, intro),
     ...Object.fromEntries(pages),
   }

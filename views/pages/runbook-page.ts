@@ -13,10 +13,16 @@ export interface Origin {
   readonly file: string
   /** The path of the runbook relative to the page. */
   readonly link: string
+  /** The actions that the reference omits. Their names are not links. */
+  readonly internal?: ReadonlySet<string>
 }
 
 /** Renders a runbook's page as Markdown. `text` is the runbook source, whose comments are included in the page. */
-export function runbookPage(program: Program, text: string, { madeBy, file, link }: Origin): string {
+export function runbookPage(
+  program: Program,
+  text: string,
+  { madeBy, file, link, internal }: Origin,
+): string {
   const { name, title, description } = program
   return [
     `# ${name}`,
@@ -29,7 +35,7 @@ export function runbookPage(program: Program, text: string, { madeBy, file, link
     ...section('Approvals and checks', approvalsAndChecks(program)),
     ...section('Rollback', rollback(program)),
     ...section('Flow', ['```mermaid', diagramOf(program), '```', '', legend].join('\n')),
-    ...section('Steps', stepsMarkdown({ program, lines: text.split(/\r?\n/) })),
+    ...section('Steps', stepsMarkdown({ program, internal, lines: text.split(/\r?\n/) })),
     ...section('Outputs', outputsTable(program)),
     '',
   ].join('\n\n')

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
-import { basename, extname, join, relative } from 'node:path'
+import { basename, extname, join, relative, resolve, sep } from 'node:path'
 import { InputError } from '../../activities/common/failure.ts'
 import { readTextSync } from '../../activities/common/text-file.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
@@ -20,6 +20,8 @@ export interface RunbookOnDisk {
   readonly text: string
   /** The `name` in the file, falling back to the file name. */
   readonly name: string
+  /** Set for a file of the built-in library. */
+  readonly builtIn?: true
 }
 
 export interface RunbookFound extends RunbookOnDisk {
@@ -64,7 +66,9 @@ export async function readRunbook(path: string): Promise<RunbookOnDisk> {
   if (known?.text === text) return known
   const shorter = relative(process.cwd(), path)
   const file = shorter.startsWith('..') ? path : shorter
-  const source = { file, text, name: runbookName(file, text) ?? basename(path, extname(path)) }
+  const name = runbookName(file, text) ?? basename(path, extname(path))
+  const isInLibrary = resolve(path).startsWith(ownRunbooks() + sep)
+  const source: RunbookOnDisk = { file, text, name, ...(isInLibrary && { builtIn: true }) }
   if (isSettingsFile(text)) settingsFiles.add(source)
   cache.set(path, source)
   return source
@@ -92,9 +96,9 @@ export function libraryOf(...groups: readonly (readonly RunbookOnDisk[])[]): Lib
   const library = new Map<string, RunbookText>()
   for (const group of groups) {
     const earlier = new Set(library.keys())
-    for (const { name, file, text } of group.filter((source) => !earlier.has(source.name))) {
+    for (const { name, ...entry } of group.filter((source) => !earlier.has(source.name))) {
       const first = library.get(name)
-      library.set(name, first === undefined ? { file, text } : { ...first, also: file })
+      library.set(name, first === undefined ? entry : { ...first, also: entry.file })
     }
   }
   return library

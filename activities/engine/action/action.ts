@@ -311,6 +311,9 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
   })
 }
 
+/** Marks an action as a building block of the library. See `ActionSpec.internal`. */
+export const asInternal = (action: Action): Action => Object.freeze({ ...action, internal: true })
+
 function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
   definition: Definition<In, Out>,
   raw: unknown,
