@@ -37,7 +37,7 @@ given:
     token: fresh
     at: { etcd-1: host-1 }
   survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
-  snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11 }
+  snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11, hashed: true }
   snapshot.verify: { ok: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }

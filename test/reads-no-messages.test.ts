@@ -32,7 +32,7 @@ const readsOthers: Readonly<Record<string, string>> = {
 /** The files that read Quorate's own text, each with the reason why there is no alternative. */
 const readsOwn: Readonly<Record<string, string>> = {
   'activities/etcd/quorum/status/supposed-inspection.ts':
-    'released tests of runbooks give only the frozen texts',
+    'reads the alarms and member names that a runbook test gives',
   'activities/etcd/diagnosis/discover/remarks.ts': 'shortens a message beside its host, and decides nothing',
   'chatops/message/run-message.ts': 'translates a command line for the chat',
   'dsl/program/named-command.ts': 'reads command lines, also from YAML messages, and only adds a caveat',

@@ -12,8 +12,8 @@ test.each([
   ['a documented action', '{ uses: etcd.inspect }', []],
   ['an internal action', '{ uses: recover.survey }', ['INTERNAL']],
   ['a gate on an internal action', '{ gate: recover.survey, until: gate.lost }', ['INTERNAL']],
-  ['a documented part', '{ call: etcd.can-spare }', []],
-  ['an internal part', '{ call: etcd.can-stop }', ['INTERNAL']],
+  ['a documented part', '{ call: etcd.can-spare, with: { maxLag: 1 } }', []],
+  ['an internal part', '{ call: etcd.can-stop, with: { maxLag: 1 } }', ['INTERNAL']],
   ['a library runbook that uses internal actions', '{ call: etcd-maintenance }', []],
 ])('the warnings about %s', async (_, step, codes) => {
   const compiled = await compile(step)

@@ -37,19 +37,19 @@ export interface ParkedChange extends Parked {
 
 const demoOf = (world: World) => ({ endpoints: world.endpoints.slice(0, 4) })
 
-/** Takes etcd-1 to h4, and leaves the run waiting because a file has appeared in the data directory there. */
-async function parkOnSpare(world: World, runbook: string, firstChange: string): Promise<ParkedChange> {
+/** Takes etcd-1 to h4. A file appears in the data directory there once `step` has begun, so a later step is refused. */
+async function parkOnSpare(world: World, runbook: string, step: string): Promise<ParkedChange> {
   await fill(world.endpoints.slice(0, 3), 200)
   const inputs = { cluster: 'demo', member: 'etcd-1', to: 'h4', stable: '500ms' }
   const run = await startRun(world.connection, runbook, inputs)
-  await begun(run, firstChange)
+  await begun(run, step)
   const obstacle = join(world.lab.host('h4').layout.dataDir, 'member')
   mkdirSync(obstacle, { recursive: true })
   writeFileSync(join(obstacle, 'other'), '')
   expect((await waitingOf(run)).offers).toEqual(expect.arrayContaining(['retry', 'rollback']))
   const expectOn = async (host: string) => {
     await untilSound(demoOf(world), 3)
-    expect(whoIsWhere(world).hosts['etcd-1']).toBe(host)
+    expect(new Set(Object.values(whoIsWhere(world).hosts))).toEqual(new Set([host, 'h2', 'h3']))
     expect(await withClient({ endpoints: world.endpoints.slice(1, 3) }, (client) => client.count())).toBe(200)
   }
   return {
@@ -70,7 +70,7 @@ async function parkOnSpare(world: World, runbook: string, firstChange: string): 
 
 export const parkMove = (world: World) => parkOnSpare(world, 'etcd-migrate-node', 'warm')
 
-export const parkReplacement = (world: World) => parkOnSpare(world, 'etcd-replace-member', 'backup')
+export const parkReplacement = (world: World) => parkOnSpare(world, 'etcd-replace-member', 'added/add')
 
 /** Upgrades a cluster of etcd 3.5, and leaves the run waiting for approval of the last member. */
 export async function parkUpgrade(world: World): Promise<ParkedChange> {
@@ -97,7 +97,7 @@ export async function parkUpgrade(world: World): Promise<ParkedChange> {
       const { outputs } = await (
         await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' })
       ).result()
-      expect(outputs['healthy']).toBe(true)
+      expect(outputs['problems']).toEqual([])
       expect(JSON.stringify(outputs['members'])).toContain('3.5.')
       expect(JSON.stringify(outputs['members'])).not.toContain(version)
     },

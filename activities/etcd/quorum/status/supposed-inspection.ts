@@ -27,7 +27,7 @@ export function mockInspection({
   return inspection.parse({ ...supposedSummary(members), raised, ...fields, members, byName })
 }
 
-/** Parses an alarm. The formats that runbook tests use for alarms and unstarted members must never change. */
+/** Parses an alarm as a runbook test writes it: "NOSPACE on etcd-1". */
 function supposedAlarm(alarm: string, members: readonly MemberView[]) {
   const [, kind, removed, name] = /^(\w+)(?: on (?:the member with ID (.*)|(.*)))?$/.exec(alarm) ?? []
   const memberId = removed ?? members.find((member) => member.name === name)?.id ?? '0'

@@ -120,10 +120,10 @@ test('the question says what is wrong, what will be done, what is lost, and then
       'You confirm that h2 stays off.',
       'Restored locks and leases will expire.',
       'No rollback, but the old data is kept.',
-      '3 more in the details.',
+      '4 more in the details.',
     ].join('\n'),
     details: expect.stringMatching(
-      /^demo has lost quorum\. No member has a leader\.\nrestore all members from h9:\/b1, revision 100, .*on h1\..*\nAfter revision 100: 20 revisions, up to 120\.\n.*off: h2\.\n.*h2 should come back/s,
+      /^demo has lost quorum\. No member has a leader\.\nrestore all members from h9:\/b1, revision 100, .*on h1\..*\nAfter revision 100: 20 revisions, up to 120\.\n.*h2 should come back.*off: h2\.$/s,
     ),
     evidence: 'h1 (etcd-1): etcd stopped.',
   })
@@ -185,8 +185,8 @@ test.each([
   ['snapshot', true],
   ['survivor', true],
   ['start', false],
-])('with the way %s, revoked leases come back: %s', (way, isNamed) => {
-  expect(JSON.stringify(question({ way })).includes(revivedLeases)).toBe(isNamed)
+])('with the way %s and keepLeases, revoked leases come back: %s', (way, isNamed) => {
+  expect(JSON.stringify(question({ way, keepLeases: true })).includes(revivedLeases)).toBe(isNamed)
 })
 
 test('a snapshot of other members is refused unless a person accepts their names', () => {
@@ -228,8 +228,8 @@ test.each([
   'if %s is recommended, a survivor at 118 and backups at %d cause a warning: %s',
   (recommend, revision, warns) => {
     const seen = { recommend, snapshot: { ...survey.snapshot, revision }, newestBackup: { ownership: 'own' } }
-    const { consequences } = question({ way: 'survivor', survey: seen })
-    expect(JSON.stringify(consequences).includes(`The backups reach revision ${revision}.`)).toBe(warns)
+    const { details } = question({ way: 'survivor', survey: seen })
+    expect(JSON.stringify(details).includes(`The backups reach revision ${revision}.`)).toBe(warns)
   },
 )
 
@@ -239,12 +239,12 @@ test('changes that the survey found to end early are named, and are not covered 
     question({ survey: { point, claimedRevision, conflicts } }, { sent: withChanges, snapshot, point })
   expect(asked(110)).toMatchObject({
     asChosen: true,
-    consequences: expect.stringContaining('will have all writes'),
+    details: expect.stringContaining('will have all writes'),
   })
   expect(asked(120)).toMatchObject({
     asChosen: false,
     brief: expect.stringMatching(/first unusable change.*a survivor is at revision 118, this backup at 110/s),
-    consequences: expect.not.stringContaining('will have all writes'),
+    details: expect.not.stringContaining('will have all writes'),
     evidence: 'h1 (etcd-1): etcd stopped.',
   })
 })
