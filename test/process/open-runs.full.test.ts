@@ -112,7 +112,9 @@ withRelease('a worker of today takes over from the last release', () => {
     ])
   })
 
-  test('a waiting move is rolled back', () => move.rollBack())
+  test('a waiting move is rolled back', async () => {
+    await expect(move.rollBack()).resolves.toBeUndefined()
+  })
 
   test('a run that needs what was removed pauses, and etcd-inspect leads out', async () => {
     await approve(custom)
