@@ -6,7 +6,15 @@ given:
   backup.point: { host: '@offsite', path: b1.age, revision: 900, changesPath: '', text: '', problems: [] }
   snapshot.distribute: { paths: { worker: /var/lib/quorate/b1 }, sha256: ab12, backups: [] }
   snapshot.verify: { ok: true, revision: 800 }
-  changes.apply: { path: /var/lib/quorate/later, keys: 40, refusesLogin: false, point: { path: '' } }
+  changes.apply:
+    {
+      path: /var/lib/quorate/later,
+      keys: 40,
+      refusesLogin: false,
+      point: { path: '', problems: [] },
+      problems: [],
+      notCompared: [],
+    }
   snapshot.export:
     {
       path: /var/lib/quorate/e.db,

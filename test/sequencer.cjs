@@ -4,6 +4,7 @@ const { default: Sequencer } = require('@jest/test-sequencer')
 const longest = [
   'test/procedures/',
   'test/hosts/',
+  'test/guide.',
   'test/chat/',
   'test/process/continuous.',
   'test/odd/sample.',
