@@ -14,7 +14,7 @@ import { otherClient } from '../support/keys.ts'
 import { setBackup } from '../support/object-store.ts'
 import { eventually, until } from '../support/until.ts'
 import { type ServerProcess, serverProcess, startWorld, type World } from '../support/world.ts'
-import { campaignTest } from '../support/breadth.ts'
+import { campaignTest, inCampaign } from '../support/breadth.ts'
 
 const asks = `runbook: 1
 name: asks
@@ -305,7 +305,7 @@ outputs:
         outageMs: expect.any(Number),
         outageEvidence: expect.stringContaining('by etcd-inspect'),
       },
-      { kind: 'keys', restoredKeys: 1, emergency: false },
+      ...(inCampaign ? [{ kind: 'keys', restoredKeys: 1, emergency: false }] : []),
     ])
     const bob = await logIn('bob', '/recoveries')
     expect((await quorateProcess(['docs', 'console'], settings)).out).toContain('# The console')
