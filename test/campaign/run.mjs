@@ -108,7 +108,7 @@ function report({ seed, share, title, paths, done, minutes }) {
   const rows = Object.entries(done).map(([path, row]) => ({ path, ...row }))
   const commits = [...new Set(rows.map(({ commit }) => commit))].join(', ')
   console.log(
-    `Seed ${seed} (${title}): ${rows.length} parts ran in ${Math.round(minutes)} min on ${commits}.`,
+    `Seed ${seed} (${title}): ${rows.length} of ${paths.length} ran in ${Math.round(minutes)} min on ${commits}.`,
   )
   for (const row of rows.filter(({ failed, skipped }) => failed + skipped > 0))
     console.log(
