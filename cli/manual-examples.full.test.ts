@@ -19,7 +19,7 @@ import { loadLocalRunbook, programsOf } from './files/runbook-files.ts'
 const directory = mkdtempSync(join(tmpdir(), 'quorate-manual-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-/** What the examples leave out, by the kind of file that they are a part of. */
+/** Defaults that complete an example which shows only part of a file, by kind of file. */
 const surroundings = {
   runbook: parse(`
     runbook: 1

@@ -12,7 +12,7 @@ export const outdatedStep: RefusalCode = 'outdated-step'
 
 export const removedActionsAdvice = 'See "Stop using removed actions" in CHANGELOG.md.'
 
-/** Says what a step needs that its action does not offer, as in "the action a.b, which…". Undefined if it fits. */
+/** Returns the mismatch between a step and its action, such as "the action a.b, which…", or undefined if none. */
 export function whatIsMissing(
   name: string,
   given: readonly string[],
