@@ -50,6 +50,13 @@ export class ActionError extends Error {
 /** Thrown when an action may have taken effect. Check the actual state before retrying. */
 export class UnknownOutcomeError extends Error {
   override readonly name = 'UnknownOutcomeError'
+  /** Set if this attempt was refused after an earlier one may have begun. */
+  readonly code: RefusalCode | undefined
+
+  constructor(message: string, options?: ErrorOptions & { readonly code?: RefusalCode }) {
+    super(message, options)
+    this.code = options?.code
+  }
 }
 
 /** Returns true if the error means that a host did not respond, refused the request or failed a command. */

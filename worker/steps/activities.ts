@@ -210,9 +210,9 @@ async function notify(
 
 async function performStep(name: string, request: ActionRequest, options: ActivityOptions): Promise<Json> {
   const { catalogue, environment, gate, hooks = [] } = options
-  const action = await actionOrRefusal(name, catalogue.get(name), request, environment)
-  // Admission queries Temporal and the audit log, which can be slow.
   const attempt = attemptOf(request, options)
+  const action = await actionOrRefusal(name, catalogue.get(name), request, environment, attempt.number)
+  // Admission queries Temporal and the audit log, which can be slow.
   const admitted = await withRedaction(() =>
     withHeartbeat((_signal, show) =>
       awaitAdmission(action, attempt, show, () => gate.action(action, request)),

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { RefusedError } from '../../activities/common/failure.ts'
+import { RefusedError, UnknownOutcomeError } from '../../activities/common/failure.ts'
 import { type Action, defineAction } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { outdatedStep, removedActionsAdvice, whatIsMissing } from '../../dsl/program/outdated.ts'
@@ -9,18 +9,22 @@ import type { ActionRequest } from '../../workflows/contract/ports.ts'
 
 /**
  * Returns the action for a step. If the step was compiled for an action that is gone or has changed, returns one that
- * refuses it, so that the refusal is admitted and recorded like any other.
+ * refuses it, so that the refusal is admitted and recorded like any other. After the first `attempt`, an older worker
+ * may have begun the step, so its outcome is unknown and a rollback undoes it.
  */
 export async function actionOrRefusal(
   name: string,
   action: Action | undefined,
   request: ActionRequest,
   environment: Pick<Environment, 'inventory'>,
+  attempt: number,
 ): Promise<Action> {
   const what = whatIsMissing(name, Object.keys(request.with), action)
   if (action !== undefined && what === undefined) return action
+  const mayHaveBegun = attempt > 1 && !request.gate && action?.effect !== 'read'
   const message = [
-    `This run needs ${what}. The step changed nothing.`,
+    `This run needs ${what}.`,
+    mayHaveBegun ? 'An earlier attempt at the step may have taken effect.' : 'The step did not run.',
     action === undefined || action.ofUser
       ? 'If it is a custom action, restore its file, restart the workers and retry. Otherwise,'
       : 'To get out,',
@@ -28,7 +32,7 @@ export async function actionOrRefusal(
     removedActionsAdvice,
   ].join(' ')
   const prepare = (): never => {
-    throw new RefusedError(message, { code: outdatedStep })
+    throw new (mayHaveBegun ? UnknownOutcomeError : RefusedError)(message, { code: outdatedStep })
   }
   return { ...(action ?? placeholder), name, prepare }
 }

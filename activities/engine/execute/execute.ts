@@ -193,6 +193,7 @@ function toFailure(error: Classified, isOutage = false): ApplicationFailure {
         kind: kinds[error.name],
         ...(isOutage && { code: auditOutageCode }),
         ...refusalFields(error),
+        ...(error instanceof UnknownOutcomeError && error.code && { code: error.code }),
         ...(needs && { needs }),
         ...(error instanceof GateTimeout && error.sight),
       },
@@ -212,13 +213,13 @@ export const kinds: Readonly<Record<Classified['name'], FailureKind>> = {
 
 /**
  * Converts an error to one of the four known classes. An unexpected error is a bug in Quorate and leaves the outcome of
- * a change unknown. A read changes nothing, so its outcome is never unknown.
+ * a change unknown. A read changes nothing, so its own outcome is never unknown.
  */
 export function classifyError({ name, effect }: Pick<Action, 'name' | 'effect'>, error: unknown): Classified {
   if (error instanceof InputError || error instanceof RefusedError || error instanceof ActionError)
     return error
   const known = error instanceof UnknownOutcomeError
-  if (known && effect !== 'read') return error
+  if (known && (effect !== 'read' || error.code)) return error
   const message = known
     ? error.message
     : `${name} failed unexpectedly: ${messageOf(error)}. This is a bug in Quorate. Please report it.`
