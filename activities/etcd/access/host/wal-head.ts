@@ -67,7 +67,12 @@ export function walRecord(frame: Buffer) {
  * damaged varint. A field whose length exceeds the message is kept, so that its record fails the checksum instead of
  * looking like the end of the log.
  */
-export function protobufFields(message: Buffer): ReadonlyMap<number, bigint | Buffer> {
+export const protobufFields = (message: Buffer): Fields => decodeMessage(message).fields
+
+type Fields = ReadonlyMap<number, bigint | Buffer>
+
+/** Like `protobufFields`, and says whether the fields make up the whole message. */
+export function decodeMessage(message: Buffer): { readonly fields: Fields; readonly isWhole: boolean } {
   const fields = new Map<number, bigint | Buffer>()
   const reader = protobuf.Reader.create(message)
   try {
@@ -81,10 +86,10 @@ export function protobufFields(message: Buffer): ReadonlyMap<number, bigint | Bu
         const length = reader.uint32()
         fields.set(number, message.subarray(reader.pos, reader.pos + length))
         reader.pos += length
-      } else break
+      } else return { fields, isWhole: false }
     }
   } catch {
-    // The fields before the damage are valid.
+    return { fields, isWhole: false }
   }
-  return fields
+  return { fields, isWhole: reader.pos === reader.len }
 }

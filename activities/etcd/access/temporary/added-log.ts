@@ -3,7 +3,7 @@
 import { shellScript } from '../../../common/shell-script.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { streamOutput } from '../../../host/ssh/streams.ts'
-import { protobufFields, frameAt, walRecord } from '../host/wal-head.ts'
+import { decodeMessage, protobufFields, frameAt, walRecord } from '../host/wal-head.ts'
 
 /** `none` is a read or etcd's own bookkeeping. The names of single requests are those of their gRPC methods. */
 export type LoggedKind =
@@ -71,7 +71,11 @@ function requestReader() {
       if (typeof frame === 'number') [chunks, missing] = [[bytes.subarray(at)], frame]
       if (typeof frame !== 'object') return frame !== 'end'
       const { type, data } = walRecord(frame.bytes)
-      if (type === entryRecord && data) requests.push(requestOf(protobufFields(data)))
+      const entry = type === entryRecord && data ? decodeMessage(data) : undefined
+      // What cannot be read may be a write.
+      if (!decodeMessage(frame.bytes).isWhole || entry?.isWhole === false)
+        requests.push({ index: Number(entry ? numberIn(entry.fields, 3) : 0), hasUser: false, kind: 'other' })
+      else if (entry) requests.push(requestOf(entry.fields))
       at = frame.next
     }
   }
