@@ -11,13 +11,21 @@ const { ok, problem, unknown } = findingsOf('runs')
 
 /** Each query may make a worker replay a history, so only a few run at once. */
 const atOnce = 10
+const mostRuns = 10_000
 
 /** Checks that this version has every action that the open runs need. A worker of any version can answer. */
 export async function checkOpenRuns(
   connection: TemporalConnection,
   catalogue: Catalogue,
 ): Promise<readonly DoctorFinding[]> {
-  const runs = await listRuns(connection, { open: true, limit: 10_000 })
+  const runs = await listRuns(connection, { open: true, limit: mostRuns + 1 })
+  if (runs.length > mostRuns)
+    return [
+      unknown(
+        `More than ${mostRuns} runs are open, which is too many to check.`,
+        'End the runs that you no longer need. `quorate runs --open` lists them.',
+      ),
+    ]
   const findings: DoctorFinding[] = []
   for (let at = 0; at < runs.length; at += atOnce) {
     const checks = runs.slice(at, at + atOnce).map(({ id }) => checkRun(connection, id, catalogue))

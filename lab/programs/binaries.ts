@@ -102,7 +102,7 @@ function realWays() {
       version.startsWith('3.4.')
         ? debianPackagesMethod(etcdDebianPackages, version, programs)
         : goBuildMethod(
-            { recipe: `etcd-${version}`, packages: etcdPackages, takes: 'about a minute' },
+            { recipe: `etcd-${version}`, packages: etcdPackages, takes: 'one to five minutes' },
             downloader,
           ),
     ],
