@@ -22,7 +22,7 @@ const esmOnly = [
 const product = SOURCES.filter((directory) => directory !== 'lab' && directory !== 'bench')
 
 export default {
-  testEnvironment: 'node',
+  testEnvironment: '<rootDir>/test/environment.cjs',
   testSequencer: '<rootDir>/test/sequencer.cjs',
   roots: [...product, 'lab', 'runbooks', 'test'].map((directory) => `<rootDir>/${directory}`),
   testMatch: ['**/*.test.ts'],

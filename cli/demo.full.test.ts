@@ -65,7 +65,7 @@ describe('quorate demo --keep', () => {
 })
 
 describe('quorate up', () => {
-  test('is found by other commands, tells that it is up, and ends when told to', async () => {
+  campaignTest('is found by other commands, tells that it is up, and ends when told to', async () => {
     const { ended } = quorate(['up'])
     await until(() => existsSync(join(home, 'up.json')), 120_000)
 

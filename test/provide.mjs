@@ -141,15 +141,17 @@ async function provideKubernetes(say) {
 
 /** Returns the path of Chromium for the browser tests. */
 export async function findBrowser(say) {
+  const [chosen, headless] = [process.env.QUORATE_CHROMIUM, '/usr/bin/chromium-headless-shell']
   const find = () =>
-    [process.env.QUORATE_CHROMIUM, '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome']
+    [chosen, headless, '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome']
       .filter(Boolean)
       .find((path) => existsSync(path))
-  if (find() === undefined) await aptInstall('chromium', say)
+  // The headless shell draws no browser windows, so it needs far less CPU time.
+  if (!chosen && !existsSync(headless)) await aptInstall('chromium-headless-shell', say)
   const found = find()
   if (found === undefined)
     say(
-      'No Chromium: the tests of pages are skipped. Install it (Debian: apt-get install chromium), or set QUORATE_CHROMIUM.',
+      'No Chromium: the tests of pages are skipped. Install it (Debian: apt-get install chromium-headless-shell), or set QUORATE_CHROMIUM.',
     )
   return found
 }

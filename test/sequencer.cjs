@@ -17,7 +17,6 @@ const longest = [
   // Tests with a browser come long after those with a hosts lab. Chromium fails its requests with ERR_NETWORK_CHANGED
   // whenever the machine gains or loses an address, as it does for every such lab.
   'test/process/ui.',
-  'test/process/clients.',
   'test/',
   'activities/etcd/quorum/guards/member-change.',
   'activities/host/copy/',

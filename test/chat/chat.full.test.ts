@@ -3,7 +3,6 @@ import { whyNoSynapse } from '../../lab/programs/synapse-program.ts'
 import { startMatrixStage } from './matrix-stage.ts'
 import { type SlackStage, startSlackStage } from './slack-stage.ts'
 import { campaignTest } from '../support/breadth.ts'
-import { limitsSuite } from './limits.ts'
 import { chatSuite } from './suite.ts'
 import { until } from '../support/until.ts'
 import { type ChatWorld, heardFrom, idsOf, startChatWorld } from './world.ts'
@@ -47,12 +46,3 @@ chatSuite(
     })
   },
 )
-
-// `test/campaign/chat-limits.test.ts` uses twenty runs for ten minutes, on both platforms.
-withSynapse('Synapse with its default rate limits', () => {
-  limitsSuite(
-    () => world,
-    () => startMatrixStage({ limited: true }),
-    { runs: 4, waitMs: 0 },
-  )
-})

@@ -376,7 +376,7 @@ export function chatSuite(
       expect(await openRuns()).toEqual([])
     })
 
-    waitTest('a click on an expired question decides nothing, and the bot asks again', async () => {
+    campaignTest('a click on an expired question decides nothing, and the bot asks again', async () => {
       const { question, run } = await startAsking('expiry')
       const shownMs = Date.now()
       await bot.stop()

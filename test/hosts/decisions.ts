@@ -2,7 +2,7 @@ import { ApplicationFailure, WorkflowFailedError } from '@temporalio/client'
 import { decide as send } from '../../client/decide.ts'
 import type { StepView, Waiting } from '../../workflows/contract/ports.ts'
 import { growingHistory } from '../support/growing.ts'
-import { patienceMs, until } from '../support/until.ts'
+import { runPatienceMs, until } from '../support/until.ts'
 import { type Started, statusOf } from '../support/world.ts'
 
 const ended: ReadonlySet<string> = new Set(['done', 'failed', 'rolledBack', 'aborted', 'cancelled'])
@@ -15,7 +15,7 @@ const slowSteps = (steps: readonly StepView[]): string =>
     .join(', ')
 
 /** Waits until a run needs a decision and returns the details. Throws if the run finishes first. */
-export async function waitingOf(run: Started, timeoutMs = patienceMs): Promise<Waiting> {
+export async function waitingOf(run: Started, timeoutMs = runPatienceMs): Promise<Waiting> {
   let waiting: Waiting | undefined
   let steps: readonly StepView[] = []
   const isWaiting = async (): Promise<boolean> => {
@@ -24,12 +24,7 @@ export async function waitingOf(run: Started, timeoutMs = patienceMs): Promise<W
     if (ended.has(view.phase)) throw await failureOf(run.handle)
     return waiting !== undefined
   }
-  await until(
-    () => `the run to wait for a person. Its slow steps: ${slowSteps(steps)}`,
-    isWaiting,
-    timeoutMs,
-    100,
-  )
+  await until(() => `the run to wait for a person. Its slow steps: ${slowSteps(steps)}`, isWaiting, timeoutMs)
   if (waiting === undefined) throw new Error('The run no longer waits.')
   return waiting
 }
@@ -47,7 +42,7 @@ export async function approve(run: Started): Promise<string> {
 /**
  * Waits until a step has started. `step` is its path in `status`, such as `members[etcd-1]/stop`, or a suffix of it.
  */
-export async function begun(run: Started, step: string, timeoutMs = patienceMs): Promise<void> {
+export async function begun(run: Started, step: string, timeoutMs = runPatienceMs): Promise<void> {
   for await (const events of growingHistory(run.handle, timeoutMs)) {
     // The status changes only when a workflow task completes.
     if (!events.some((event) => event.workflowTaskCompletedEventAttributes)) continue

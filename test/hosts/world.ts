@@ -13,6 +13,7 @@ import { startTemporal, type TemporalServer } from '../../lab/temporal.ts'
 import type { RunMemo } from '../../workflows/contract/run-api.ts'
 import { type Inputs, type ServerProcess, type Started, startRun, workerProcess } from '../support/world.ts'
 import { clusterNow } from '../support/membership.ts'
+import { attributeNames } from '../../worker/monitoring/search-attributes.ts'
 
 /**
  * A cluster on real hosts, a Temporal server and a worker for one test file. The functions in `support/` that take a
@@ -71,6 +72,7 @@ export async function startHostsWorld(options: HostsWorldOptions = {}): Promise<
       binary: (await createBinaryFinder().temporal()).path,
       logFile: join(directory, 'temporal.log'),
       databaseFile: join(directory, 'temporal.db'),
+      searchAttributes: attributeNames,
     })
     closers.push(() => temporal.stop())
     const environment = {

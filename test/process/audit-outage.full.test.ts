@@ -160,22 +160,25 @@ describeHere('with the audit log in Postgres', () => {
     expect(await run.status()).not.toHaveProperty('down')
   })
 
-  test('a member that has come back is no longer called down once a failed gate has seen it', async () => {
-    const run = await startRun(world.connection, 'stays-stopped', { cluster: 'demo' })
-    await waitingOf(run)
-    await world.lab.run('h1', 'etcd-start')
-    const client = otherClient(world.endpoints[0] ?? '')
-    await eventually(async () => client.put('back').value('yes')).finally(() => client.close())
-    await approve(run)
-    await eventually(async () =>
-      expect((await waitingOf(run)).failure.message).toMatch(
-        /Last result: etcd-1 \(3\..*\) on h1 is healthy/,
-      ),
-    )
-    expect(await printed('show', run.id)).not.toContain('is down')
-    await decide(run, 'abort')
-    await failureMessage(run)
-  })
+  campaignTest(
+    'a member that has come back is no longer called down once a failed gate has seen it',
+    async () => {
+      const run = await startRun(world.connection, 'stays-stopped', { cluster: 'demo' })
+      await waitingOf(run)
+      await world.lab.run('h1', 'etcd-start')
+      const client = otherClient(world.endpoints[0] ?? '')
+      await eventually(async () => client.put('back').value('yes')).finally(() => client.close())
+      await approve(run)
+      await eventually(async () =>
+        expect((await waitingOf(run)).failure.message).toMatch(
+          /Last result: etcd-1 \(3\..*\) on h1 is healthy/,
+        ),
+      )
+      expect(await printed('show', run.id)).not.toContain('is down')
+      await decide(run, 'abort')
+      await failureMessage(run)
+    },
+  )
 
   campaignTest("the console's home page says what is down during an outage", async () => {
     const lease = await allocatePorts(1)
@@ -225,7 +228,7 @@ describeHere('with the audit log in Postgres', () => {
     await world.lab.run('h2', 'etcd-start')
   })
 
-  test('a change does not start if its run is cancelled during the wait', async () => {
+  campaignTest('a change does not start if its run is cancelled during the wait', async () => {
     const run = await start()
     await waitingOf(run)
     const back = await postgres.kill()

@@ -5,7 +5,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { createEtcdClient } from '../../lab/etcd-client.ts'
 import { actionRunner, diesAfterChange, type LabActions, startLabActions } from '../support/lab-actions.ts'
-import { sampled } from '../support/breadth.ts'
+import { sampled, campaignTest } from '../support/breadth.ts'
 
 /** The backup actions on the process lab. test/campaign/hosts/backup.test.ts runs them with etcd 3.6. */
 describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
@@ -68,7 +68,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     expect(leftOn('h4')).toEqual([])
   })
 
-  test('a distribution that is interrupted after any change can be repeated', async () => {
+  campaignTest('a distribution that is interrupted after any change can be repeated', async () => {
     const { host, path, sha256 } = (await at.act('backup.list', {}))['newest']
     const sending = { host, path, to: ['h4'] }
     const before = leftOn(host)

@@ -5,7 +5,7 @@ import type { Etcd3, IRequestOp } from 'etcd3'
 import fc from 'fast-check'
 import { parseSegmentName } from '../../activities/etcd/backup/continuous/piece.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
-import { inCampaign, sampled, seed } from '../support/breadth.ts'
+import { inCampaign, sampled, seed, campaignTest } from '../support/breadth.ts'
 import { restored, startFollower } from '../support/changes.ts'
 import { allKeysOf, otherClient } from '../support/keys.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
@@ -108,7 +108,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     expect(Date.parse(time) - Date.parse(wholeUntil)).toBeGreaterThanOrEqual(0)
   })
 
-  test('the last deletion is found beyond the revisions that a watch reads', async () => {
+  campaignTest('the last deletion is found beyond the revisions that a watch reads', async () => {
     await client.put('deleted/long-ago').value('x')
     for (const stretch of ['lives', 'is gone']) {
       await Promise.all(Array.from({ length: 1200 }, async () => client.put('noise').value(stretch)))
@@ -161,28 +161,31 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     follow()
   })
 
-  test('it goes on after a pause, and a compaction that it missed begins a new chain and is told', async () => {
-    await follower?.stop()
-    await client.put('paused').value('1')
-    follow()
-    await untilWhole()
-    expect([readdirSync(chains()).length, told]).toEqual([1, []])
-    await follower?.stop()
-    for (const text of ['2', '3']) await client.put('paused').value(text)
-    await client.kv.compact({ revision: await revisionNow() })
-    follow()
-    await untilWhole()
-    expect(told).toEqual([expect.stringMatching(/has a gap.*compacted/)])
-    const { header } = await client.put('paused').value('4')
-    await untilWhole()
-    expect(await at.act('backup.point')).toMatchObject({
-      problems: [],
-      changesPath: join(chains(), readdirSync(chains())[1] ?? ''),
-    })
-    expect((await at.act('backup.point')).revision).toBeGreaterThanOrEqual(Number(header.revision))
-  })
+  campaignTest(
+    'it goes on after a pause, and a compaction that it missed begins a new chain and is told',
+    async () => {
+      await follower?.stop()
+      await client.put('paused').value('1')
+      follow()
+      await untilWhole()
+      expect([readdirSync(chains()).length, told]).toEqual([1, []])
+      await follower?.stop()
+      for (const text of ['2', '3']) await client.put('paused').value(text)
+      await client.kv.compact({ revision: await revisionNow() })
+      follow()
+      await untilWhole()
+      expect(told).toEqual([expect.stringMatching(/has a gap.*compacted/)])
+      const { header } = await client.put('paused').value('4')
+      await untilWhole()
+      expect(await at.act('backup.point')).toMatchObject({
+        problems: [],
+        changesPath: join(chains(), readdirSync(chains())[1] ?? ''),
+      })
+      expect((await at.act('backup.point')).revision).toBeGreaterThanOrEqual(Number(header.revision))
+    },
+  )
 
-  test('a cluster that gives out revisions a second time begins a new chain', async () => {
+  campaignTest('a cluster that gives out revisions a second time begins a new chain', async () => {
     const { dataDir } = at.lab.host('h1').layout
     await at.lab.stopHost('h1')
     cpSync(dataDir, `${dataDir}.earlier`, { recursive: true })

@@ -64,28 +64,31 @@ describe('the Temporal client', () => {
     expect(failure.message).toMatch(/etcd-migrate-nod.*etcd-migrate-node/s)
   })
 
-  test('of two runs on one cluster the second fails and names the holder of the lock, or waits for it', async () => {
-    const { hosts, free } = whoIsWhere(world)
-    const inputs = { cluster: 'demo', member: 'etcd-1', to: free.name, stable: '1s' }
-    const first = await world.start(inputs, { by: 'ada' })
-    await until('the first to hold the lock', async () => (await first.status()).view.phase === 'running')
-    const second = await world.start({ ...inputs, member: 'etcd-2' }, { by: 'grace' })
-    const failure = await failureOf(second)
-    expect(failure.type).toBe('ClusterLocked')
-    expect(failure.message).toContain(first.id)
-    expect(failure.message).toContain('ada')
-    const [details] = failure.details as [FailureDetails]
-    expect(details.holder).toMatchObject({ run: first.id, by: 'ada', cluster: 'demo' })
-    expect(failure.message).toContain(new Date(details.holder?.sinceMs ?? 0).toISOString())
+  campaignTest(
+    'of two runs on one cluster the second fails and names the holder of the lock, or waits for it',
+    async () => {
+      const { hosts, free } = whoIsWhere(world)
+      const inputs = { cluster: 'demo', member: 'etcd-1', to: free.name, stable: '1s' }
+      const first = await world.start(inputs, { by: 'ada' })
+      await until('the first to hold the lock', async () => (await first.status()).view.phase === 'running')
+      const second = await world.start({ ...inputs, member: 'etcd-2' }, { by: 'grace' })
+      const failure = await failureOf(second)
+      expect(failure.type).toBe('ClusterLocked')
+      expect(failure.message).toContain(first.id)
+      expect(failure.message).toContain('ada')
+      const [details] = failure.details as [FailureDetails]
+      expect(details.holder).toMatchObject({ run: first.id, by: 'ada', cluster: 'demo' })
+      expect(failure.message).toContain(new Date(details.holder?.sinceMs ?? 0).toISOString())
 
-    const third = await world.start(
-      { ...inputs, member: 'etcd-2', to: hosts['etcd-1'] },
-      { by: 'grace', wait: true },
-    )
-    await until('the third to queue', async () => (await third.status()).view.phase === 'queued')
-    expect((await first.result()).outputs).toMatchObject({ member: 'etcd-1', to: free.name })
-    expect((await third.result()).outputs).toMatchObject({ member: 'etcd-2', to: hosts['etcd-1'] })
-  })
+      const third = await world.start(
+        { ...inputs, member: 'etcd-2', to: hosts['etcd-1'] },
+        { by: 'grace', wait: true },
+      )
+      await until('the third to queue', async () => (await third.status()).view.phase === 'queued')
+      expect((await first.result()).outputs).toMatchObject({ member: 'etcd-1', to: free.name })
+      expect((await third.result()).outputs).toMatchObject({ member: 'etcd-2', to: hosts['etcd-1'] })
+    },
+  )
 
   const withBrowser = browserPath === undefined ? test.skip : campaignTest
   withBrowser('the Temporal UI starts a run and shows its history and checklist', async () => {

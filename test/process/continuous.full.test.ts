@@ -99,30 +99,34 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     expect(await values()).toEqual(before)
   })
 
-  test('after the death of the worker and then of all hosts, only the writes after the stated time are lost', async () => {
-    await untilWhole()
-    const writer = startWriter({ endpoints: world.endpoints.slice(0, 3), workers: 4, pauseMs: 10 })
-    await world.worker.kill()
-    await world.worker.start()
-    await untilWhole()
-    const marks: [ms: number, writes: number][] = []
-    const timer = setInterval(() => marks.push([Date.now(), writer.acknowledged().size]), 20)
-    await moreWrites(writer, 300)
-    const hosts = Object.values(world.lab.members)
-    await Promise.all(hosts.map((host) => world.lab.kill(host)))
-    clearInterval(timer)
-    await writer.stop()
-    for (const host of hosts) rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
-    const recovering = await run('etcd-recover', { stable: '500ms' })
-    const [, until_ = ''] = /complete up to (\S+Z)/.exec(await approve(recovering)) ?? []
-    await recovering.result()
-    const [, sure = 0] = marks.findLast(([ms]) => ms < Date.parse(until_)) ?? []
-    const present = new Set(await client.getAll().prefix('writer/').keys())
-    expect([...writer.acknowledged().keys()].slice(0, sure).filter((key) => !present.has(key))).toEqual([])
-    expect(present.size).toBeGreaterThan(0)
-    const report = await quorateProcess(['show', recovering.id], world.environment)
-    expect(report.out.replace(/\s+/g, ' ')).toContain(
-      'With the continuous backup, the data is complete up to',
-    )
-  })
+  campaignTest(
+    'after the death of the worker and then of all hosts, only the writes after the stated time are lost',
+    async () => {
+      await untilWhole()
+      const writer = startWriter({ endpoints: world.endpoints.slice(0, 3), workers: 4, pauseMs: 10 })
+      await world.worker.kill()
+      await world.worker.start()
+      await untilWhole()
+      const marks: [ms: number, writes: number][] = []
+      const timer = setInterval(() => marks.push([Date.now(), writer.acknowledged().size]), 20)
+      await moreWrites(writer, 300)
+      const hosts = Object.values(world.lab.members)
+      await Promise.all(hosts.map((host) => world.lab.kill(host)))
+      clearInterval(timer)
+      await writer.stop()
+      for (const host of hosts)
+        rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+      const recovering = await run('etcd-recover', { stable: '500ms' })
+      const [, until_ = ''] = /complete up to (\S+Z)/.exec(await approve(recovering)) ?? []
+      await recovering.result()
+      const [, sure = 0] = marks.findLast(([ms]) => ms < Date.parse(until_)) ?? []
+      const present = new Set(await client.getAll().prefix('writer/').keys())
+      expect([...writer.acknowledged().keys()].slice(0, sure).filter((key) => !present.has(key))).toEqual([])
+      expect(present.size).toBeGreaterThan(0)
+      const report = await quorateProcess(['show', recovering.id], world.environment)
+      expect(report.out.replace(/\s+/g, ' ')).toContain(
+        'With the continuous backup, the data is complete up to',
+      )
+    },
+  )
 })

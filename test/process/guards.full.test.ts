@@ -304,27 +304,30 @@ describe('a runbook', () => {
     )
   })
 
-  test('that stops all members without saying so stops only one, although its worker dies', async () => {
-    const mark = join(own, 'go-on')
-    const { lost } = await whileWriting(world, async (writer) => {
-      const run = await begin('undeclared', { other: mark })
-      await until('a member to stop', async () => (await countLive()) === 2)
-      await world.worker.kill()
-      writeFileSync(mark, '')
-      await world.worker.start()
-      const { failure } = await waitingOf(run)
-      expect(failure.code).toBe('member-stopped')
-      expect(failure.message).toMatch(/^etcd-1 on h1 stopped serving after "h1: run a command/)
-      expect((await run.status()).down).toMatchObject([
-        { cluster: 'demo', member: 'etcd-1', state: 'stopped' },
-        { cluster: 'site', member: 's1', state: 'unknown' },
-      ])
-      const written = writer.figures().acknowledged
-      await until('more writes', () => writer.figures().acknowledged > written)
-      await abort(run)
-    })
-    expect([lost, await countLive()]).toEqual([[], 2])
-  })
+  campaignTest(
+    'that stops all members without saying so stops only one, although its worker dies',
+    async () => {
+      const mark = join(own, 'go-on')
+      const { lost } = await whileWriting(world, async (writer) => {
+        const run = await begin('undeclared', { other: mark })
+        await until('a member to stop', async () => (await countLive()) === 2)
+        await world.worker.kill()
+        writeFileSync(mark, '')
+        await world.worker.start()
+        const { failure } = await waitingOf(run)
+        expect(failure.code).toBe('member-stopped')
+        expect(failure.message).toMatch(/^etcd-1 on h1 stopped serving after "h1: run a command/)
+        expect((await run.status()).down).toMatchObject([
+          { cluster: 'demo', member: 'etcd-1', state: 'stopped' },
+          { cluster: 'site', member: 's1', state: 'unknown' },
+        ])
+        const written = writer.figures().acknowledged
+        await until('more writes', () => writer.figures().acknowledged > written)
+        await abort(run)
+      })
+      expect([lost, await countLive()]).toEqual([[], 2])
+    },
+  )
 
   campaignTest('that stops members with own commands and actions stops only one', async () => {
     const run = await begin('own-stops')

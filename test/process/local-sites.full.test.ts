@@ -10,6 +10,7 @@ import { isListening } from '../../lab/ports.ts'
 import { browserPath, launchBrowser, openPage } from '../support/browser.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import { until } from '../support/until.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 // The sites of `quorate up --inventory`, which are also those of `--local`. The run needs no hosts.
 
@@ -99,7 +100,7 @@ test('the UI takes changes only from its own pages, and only under its own name'
   expect(answer?.resume().statusCode).toBe(421)
 })
 
-const withBrowser = browserPath === undefined ? test.skip : test
+const withBrowser = browserPath === undefined ? test.skip : campaignTest
 withBrowser('the Temporal UI lists the run, and shows its question and the runbooks', async () => {
   const browser = await launchBrowser()
   try {

@@ -24,6 +24,7 @@ import {
   workerProcess,
   type World,
 } from '../support/world.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 /** A worker with the default settings, on a Temporal server that accepts anyone. The witness is a file on a host. */
 
@@ -210,28 +211,31 @@ test('a client that acts as a workflow reaches no host', async () => {
   expect(isMade('forged')).toBe(false)
 })
 
-test('a worker with another audit log does not join, and after its loss the owner adopts the open runs', async () => {
-  const run = await startRun(world.connection, 'ask', { file: 'adopted' })
-  await waitingOf(run)
-  const environment = { ...world.environment, QUORATE_STATE: join(directory, 'new-state') }
-  const next = workerProcess(environment, directory)
-  await expect(next.start()).rejects.toThrow('same QUORATE_AUDIT')
-  await world.worker.stop()
-  await next.start()
-  try {
-    expect(await asOwner('approve', run.id)).toMatchObject({ code: 0 })
-    await until('the refusal', async () => (await waitingOf(run)).ask === 2)
-    expect((await waitingOf(run)).failure.message).toContain(`quorate policy adopt ${run.id}`)
-    expect(await quorateProcess(['policy', 'adopt', run.id], environment)).toMatchObject({ code: 0 })
-    expect(await asOwner('retry', run.id)).toMatchObject({ code: 0 })
-    await run.result()
-    expect(isMade('adopted')).toBe(true)
-  } finally {
-    await next.stop()
-  }
-})
+campaignTest(
+  'a worker with another audit log does not join, and after its loss the owner adopts the open runs',
+  async () => {
+    const run = await startRun(world.connection, 'ask', { file: 'adopted' })
+    await waitingOf(run)
+    const environment = { ...world.environment, QUORATE_STATE: join(directory, 'new-state') }
+    const next = workerProcess(environment, directory)
+    await expect(next.start()).rejects.toThrow('same QUORATE_AUDIT')
+    await world.worker.stop()
+    await next.start()
+    try {
+      expect(await asOwner('approve', run.id)).toMatchObject({ code: 0 })
+      await until('the refusal', async () => (await waitingOf(run)).ask === 2)
+      expect((await waitingOf(run)).failure.message).toContain(`quorate policy adopt ${run.id}`)
+      expect(await quorateProcess(['policy', 'adopt', run.id], environment)).toMatchObject({ code: 0 })
+      expect(await asOwner('retry', run.id)).toMatchObject({ code: 0 })
+      await run.result()
+      expect(isMade('adopted')).toBe(true)
+    } finally {
+      await next.stop()
+    }
+  },
+)
 
-test('in the lab, only custom runbooks and commands need the owner', async () => {
+campaignTest('in the lab, only custom runbooks and commands need the owner', async () => {
   await world.worker.start({ QUORATE_TRUST: 'lab' })
   await (await startRun(stranger, 'etcd-inspect', { cluster: 'demo' })).result()
   for (const [name, inputs] of [

@@ -368,7 +368,7 @@ describe('a client with write access and no permission', () => {
   })
 })
 
-test('team A only takes backups, and `policy check` names the rule', async () => {
+campaignTest('team A only takes backups, and `policy check` names the rule', async () => {
   const backup = await quorate('bob', 'run', 'etcd-backup', '--cluster', 'demo')
   expect(backup).toMatchObject({ code: 0 })
   expect(await failureMessage(await start('bob', 'etcd-rolling-restart'))).toMatch(
@@ -423,36 +423,39 @@ test('a request starts when a permitted person confirms it, and every answer nam
   })
 })
 
-test('the engine asks once for a disruption that the runbook does not ask for, and a removed key has no say', async () => {
-  const inputs = { ...demo, soak: '200ms' }
-  expect((await planRun(as('ada'), { runbook: 'etcd-rolling-restart', inputs, by: 'ada' })).warnings).toEqual(
-    [expect.stringContaining('a second operator approves')],
-  )
-  writeFileSync(
-    policyFile,
-    starter
-      .replace('emergency: emergency', '')
-      // A group may have any number of members.
-      .replace('  operator: ["quorate-operators"]\n', '')
-      .replace('harm: disruption', 'harm: disruption\n    people: 2'),
-  )
-  expect(await failureMessage(await start('ada', 'etcd-rolling-restart', inputs))).toContain(
-    'but only grace can approve',
-  )
-  writeFileSync(policyFile, starter)
-  const run = await start('ada', 'etcd-rolling-restart', inputs)
-  expect(await waitingOf(run)).toMatchObject({ covers: { harm: { ...demo, kind: 'disruption' } } })
-  writeFileSync(policyFile, starter.replace(/^ {2}"grace": .*\n/m, ''))
-  await expect(answer(run, 'grace')).rejects.toThrow('The policy has changed')
-  writeFileSync(policyFile, starter)
-  await expect(
-    answer(run, 'grace', 'approve', { covers: { harm: { ...demo, kind: 'outage' } } }),
-  ).rejects.toThrow('"covers"')
-  await answer(run, 'grace')
-  await run.result()
-  expect(ofName(await eventsOf(run), 'person.asked')).toHaveLength(1)
-  expect((await reportOf(run))?.troubles).toEqual([])
-})
+campaignTest(
+  'the engine asks once for a disruption that the runbook does not ask for, and a removed key has no say',
+  async () => {
+    const inputs = { ...demo, soak: '200ms' }
+    expect(
+      (await planRun(as('ada'), { runbook: 'etcd-rolling-restart', inputs, by: 'ada' })).warnings,
+    ).toEqual([expect.stringContaining('a second operator approves')])
+    writeFileSync(
+      policyFile,
+      starter
+        .replace('emergency: emergency', '')
+        // A group may have any number of members.
+        .replace('  operator: ["quorate-operators"]\n', '')
+        .replace('harm: disruption', 'harm: disruption\n    people: 2'),
+    )
+    expect(await failureMessage(await start('ada', 'etcd-rolling-restart', inputs))).toContain(
+      'but only grace can approve',
+    )
+    writeFileSync(policyFile, starter)
+    const run = await start('ada', 'etcd-rolling-restart', inputs)
+    expect(await waitingOf(run)).toMatchObject({ covers: { harm: { ...demo, kind: 'disruption' } } })
+    writeFileSync(policyFile, starter.replace(/^ {2}"grace": .*\n/m, ''))
+    await expect(answer(run, 'grace')).rejects.toThrow('The policy has changed')
+    writeFileSync(policyFile, starter)
+    await expect(
+      answer(run, 'grace', 'approve', { covers: { harm: { ...demo, kind: 'outage' } } }),
+    ).rejects.toThrow('"covers"')
+    await answer(run, 'grace')
+    await run.result()
+    expect(ofName(await eventsOf(run), 'person.asked')).toHaveLength(1)
+    expect((await reportOf(run))?.troubles).toEqual([])
+  },
+)
 
 campaignTest(
   'the approver of a reconfiguration sees the admitted request, the old and new setting, and a warning',
@@ -596,30 +599,37 @@ campaignTest('another user of the machine cannot start a run through --local', a
   }
 })
 
-test('`approved` does not bypass the policy, and emergency access is notified and flagged', async () => {
-  const run = await start('grace', 'etcd-stop-cluster', { ...demo, approved: true })
-  expect(await waitingOf(run)).toMatchObject({
-    failure: { step: 'consent' },
-    covers: { harm: { kind: 'outage' } },
-  })
-  const emergency = { emergency: true, comment: 'ada is asleep' } as const
-  await expect(answer(run, 'ada', 'approve', emergency)).rejects.toThrow('which ada does not have')
-  await expect(answer(run, 'grace', 'approve', emergency, 'chat')).rejects.toThrow('requires a personal key')
-  await expect(answer(run, 'grace', 'approve', { emergency: true })).rejects.toThrow('requires a reason')
-  expect(await liveEndpoints(world)).toHaveLength(3)
-  expect(
-    await quorate('grace', 'approve', run.id, '--ask', '1', '--emergency', '-m', 'ada is asleep'),
-  ).toMatchObject({ code: 0 })
-  await run.result()
-  expect(await liveEndpoints(world)).toEqual([])
-  expect(readFileSync(notices, 'utf8')).toContain('EMERGENCY ACCESS: grace approved an outage of demo alone')
-  const answers = (await reportOf(run))?.decisions.flatMap((one) => one.answers)
-  expect(answers?.at(0)).toMatchObject({ inAdvance: true, accepted: false })
-  expect(answers?.at(-1)).toMatchObject({ emergency: true, accepted: true, assurance: 'verified' })
-  expect((await quorate('ada', 'audit', 'report', run.id)).out).toContain(
-    'Emergency access: `grace (verified)`',
-  )
-})
+campaignTest(
+  '`approved` does not bypass the policy, and emergency access is notified and flagged',
+  async () => {
+    const run = await start('grace', 'etcd-stop-cluster', { ...demo, approved: true })
+    expect(await waitingOf(run)).toMatchObject({
+      failure: { step: 'consent' },
+      covers: { harm: { kind: 'outage' } },
+    })
+    const emergency = { emergency: true, comment: 'ada is asleep' } as const
+    await expect(answer(run, 'ada', 'approve', emergency)).rejects.toThrow('which ada does not have')
+    await expect(answer(run, 'grace', 'approve', emergency, 'chat')).rejects.toThrow(
+      'requires a personal key',
+    )
+    await expect(answer(run, 'grace', 'approve', { emergency: true })).rejects.toThrow('requires a reason')
+    expect(await liveEndpoints(world)).toHaveLength(3)
+    expect(
+      await quorate('grace', 'approve', run.id, '--ask', '1', '--emergency', '-m', 'ada is asleep'),
+    ).toMatchObject({ code: 0 })
+    await run.result()
+    expect(await liveEndpoints(world)).toEqual([])
+    expect(readFileSync(notices, 'utf8')).toContain(
+      'EMERGENCY ACCESS: grace approved an outage of demo alone',
+    )
+    const answers = (await reportOf(run))?.decisions.flatMap((one) => one.answers)
+    expect(answers?.at(0)).toMatchObject({ inAdvance: true, accepted: false })
+    expect(answers?.at(-1)).toMatchObject({ emergency: true, accepted: true, assurance: 'verified' })
+    expect((await quorate('ada', 'audit', 'report', run.id)).out).toContain(
+      'Emergency access: `grace (verified)`',
+    )
+  },
+)
 
 campaignTest(
   'a signed alert leads to a recovery whose one approval covers the restores that it calls',

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { planRun } from '../../client/plan-run.ts'
-import { campaignTest, sampled } from '../support/breadth.ts'
+import { sampled } from '../support/breadth.ts'
 import { endOf } from '../support/end-of-run.ts'
 import { corruptValue } from '../support/wrong-data.ts'
 import {
@@ -94,44 +94,45 @@ test('the table contains every runbook of the library', () => {
   expect([...tried].toSorted()).toEqual(library.toSorted())
 })
 
-describe.each(sampled(faults))('a member that %s', (_what, fault) => {
-  let world: World
-  let bad: string
-  beforeAll(async () => {
-    world = await startWorld({ spares: 2 })
-    const leader = await leaderNow(world)
-    bad = Object.keys(world.lab.members).find((member) => member !== leader) ?? ''
-    await fault(world, world.lab.members[bad] ?? '')
-  })
-  afterAll(() => world?.close())
+for (const [what, fault] of sampled(faults, 0))
+  describe(`a member that ${what}`, () => {
+    let world: World
+    let bad: string
+    beforeAll(async () => {
+      world = await startWorld({ spares: 2 })
+      const leader = await leaderNow(world)
+      bad = Object.keys(world.lab.members).find((member) => member !== leader) ?? ''
+      await fault(world, world.lab.members[bad] ?? '')
+    })
+    afterAll(() => world?.close())
 
-  test.each([...sampled(rows, 5), repair])('%s', async (runbook, inputsFor) => {
-    // An earlier run may have removed members.
-    const good = Object.keys(whoIsWhere(world).hosts).find((member) => member !== bad) ?? ''
-    const inputs = { cluster: 'demo', ...inputsFor(bad, good) }
-    const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
-    const before = await footprint(world)
-    const members = whoIsWhere(world).hosts
-    const end = await endOf(await startRun(world.connection, runbook, inputs))
-    if (verdict.kind === 'ready') return expect(end).toBe('done')
-    expect(end).not.toBe('done')
-    expect([await footprint(world), whoIsWhere(world).hosts]).toEqual([before, members])
-  })
-
-  test('at least three members are left, and all hold the same data', async () => {
-    const members = await membersNow(world)
-    expect(new Set(members.map(({ hash }) => hash)).size).toBe(1)
-    expect(members.length).toBeGreaterThanOrEqual(3)
-  })
-
-  campaignTest('etcd-stop-cluster, after which etcd-recover starts them again', async () => {
-    const inputs = { cluster: 'demo' }
-    for (const runbook of ['etcd-stop-cluster', 'etcd-recover', 'etcd-force-stop', 'etcd-recover']) {
+    test.each([...rows, repair])('%s', async (runbook, inputsFor) => {
+      // An earlier run may have removed members.
+      const good = Object.keys(whoIsWhere(world).hosts).find((member) => member !== bad) ?? ''
+      const inputs = { cluster: 'demo', ...inputsFor(bad, good) }
       const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
-      expect([verdict.kind, await endOf(await startRun(world.connection, runbook, inputs))]).toEqual([
-        'ready',
-        'done',
-      ])
-    }
+      const before = await footprint(world)
+      const members = whoIsWhere(world).hosts
+      const end = await endOf(await startRun(world.connection, runbook, inputs))
+      if (verdict.kind === 'ready') return expect(end).toBe('done')
+      expect(end).not.toBe('done')
+      expect([await footprint(world), whoIsWhere(world).hosts]).toEqual([before, members])
+    })
+
+    test('at least three members are left, and all hold the same data', async () => {
+      const members = await membersNow(world)
+      expect(new Set(members.map(({ hash }) => hash)).size).toBe(1)
+      expect(members.length).toBeGreaterThanOrEqual(3)
+    })
+
+    test('etcd-stop-cluster, after which etcd-recover starts them again', async () => {
+      const inputs = { cluster: 'demo' }
+      for (const runbook of ['etcd-stop-cluster', 'etcd-recover', 'etcd-force-stop', 'etcd-recover']) {
+        const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
+        expect([verdict.kind, await endOf(await startRun(world.connection, runbook, inputs))]).toEqual([
+          'ready',
+          'done',
+        ])
+      }
+    })
   })
-})

@@ -219,34 +219,37 @@ describe('a plan changes nothing, and', () => {
     expect((await ends())[0]?.data).toMatchObject({ outcome: 'planned', message: '' })
   })
 
-  test('the exit code is 0 if it is ready, 1 if refused, 2 for invalid inputs, 4 without Temporal', async () => {
-    const file = join(world.directory, 'move.json')
-    const move = ['etcd-migrate-node', '-c', 'demo', '-i', 'member=etcd-2', '-i', 'to=h4']
-    const ready = await quorate('plan', ...move, '--out', file, '--json')
-    expect(ready).toMatchObject({ code: 0 })
-    expect(JSON.parse(ready.out)).toEqual(JSON.parse(readFileSync(file, 'utf8')))
-    expect(await quorate('plan', 'etcd-remove-member', '-c', 'demo', '-i', 'member=etcd-2')).toMatchObject({
-      code: 1,
-      out: expect.stringContaining('The run would be refused at “the remaining members maintain quorum”'),
-    })
-    expect(
-      await quorate('plan', 'etcd-migrate-node', '-c', 'demo', '-i', 'member=etcd-9', '-i', 'to=h4'),
-    ).toMatchObject({
-      code: 2,
-      err: expect.stringContaining('etcd-9'),
-    })
-    const withoutTemporal = await quorateWith({ TEMPORAL_ADDRESS: '127.0.0.1:1' }, 'plan', ...move)
-    expect(withoutTemporal).toMatchObject({
-      code: 4,
-      out: '',
-      err: expect.stringContaining('is not responding at 127.0.0.1:1'),
-    })
-    writeFileSync(file, readFileSync(file, 'utf8').replace('"to": "h4"', '"to": "h1"'))
-    expect(await quorate('run', '--plan', file)).toMatchObject({
-      code: 2,
-      err: expect.stringContaining('was modified after the plan was created'),
-    })
-  })
+  campaignTest(
+    'the exit code is 0 if it is ready, 1 if refused, 2 for invalid inputs, 4 without Temporal',
+    async () => {
+      const file = join(world.directory, 'move.json')
+      const move = ['etcd-migrate-node', '-c', 'demo', '-i', 'member=etcd-2', '-i', 'to=h4']
+      const ready = await quorate('plan', ...move, '--out', file, '--json')
+      expect(ready).toMatchObject({ code: 0 })
+      expect(JSON.parse(ready.out)).toEqual(JSON.parse(readFileSync(file, 'utf8')))
+      expect(await quorate('plan', 'etcd-remove-member', '-c', 'demo', '-i', 'member=etcd-2')).toMatchObject({
+        code: 1,
+        out: expect.stringContaining('The run would be refused at “the remaining members maintain quorum”'),
+      })
+      expect(
+        await quorate('plan', 'etcd-migrate-node', '-c', 'demo', '-i', 'member=etcd-9', '-i', 'to=h4'),
+      ).toMatchObject({
+        code: 2,
+        err: expect.stringContaining('etcd-9'),
+      })
+      const withoutTemporal = await quorateWith({ TEMPORAL_ADDRESS: '127.0.0.1:1' }, 'plan', ...move)
+      expect(withoutTemporal).toMatchObject({
+        code: 4,
+        out: '',
+        err: expect.stringContaining('is not responding at 127.0.0.1:1'),
+      })
+      writeFileSync(file, readFileSync(file, 'utf8').replace('"to": "h4"', '"to": "h1"'))
+      expect(await quorate('run', '--plan', file)).toMatchObject({
+        code: 2,
+        err: expect.stringContaining('was modified after the plan was created'),
+      })
+    },
+  )
 })
 
 describe('`quorate run --plan`', () => {
@@ -304,15 +307,17 @@ describe('`quorate run --plan`', () => {
   })
 })
 
-test('a plan shows the scripts and warnings of an own runbook, and its run has all functions', async () => {
-  const examples = allFunctions.flatMap((spec) => spec.examples)
-  const checks = examples.map(([source, value]) => ({
-    that: `toJson(${source}) == ${JSON.stringify(JSON.stringify(value))}`,
-    else: source,
-  }))
-  writeFileSync(
-    join(runbooks, 'own.yaml'),
-    `runbook: 1
+campaignTest(
+  'a plan shows the scripts and warnings of an own runbook, and its run has all functions',
+  async () => {
+    const examples = allFunctions.flatMap((spec) => spec.examples)
+    const checks = examples.map(([source, value]) => ({
+      that: `toJson(${source}) == ${JSON.stringify(JSON.stringify(value))}`,
+      else: source,
+    }))
+    writeFileSync(
+      join(runbooks, 'own.yaml'),
+      `runbook: 1
 name: own
 title: Own
 cluster: demo
@@ -328,16 +333,17 @@ steps:
     if: run.by != 'test'
     onFailure: fail
 `,
-  )
-  const planned = await planRun(world.connection, { runbook: 'own', inputs: {}, by: 'test' })
-  expect(renderPlan(planned, { columns: 300, colour: false }).join('\n')).toMatch(
-    /sh -e -c '\(the text below\)'\n +set -e\n +echo second line\n[^]*own\.yaml:6: YAML reads 3\.10 as 3\.1/,
-  )
-  const { code, out, err } = await quorate('run', 'own')
-  expect(err).toContain('YAML reads 3.10 as 3.1')
-  expect(`${out}${err}`).toMatch(/limit\s+of\s+50,000,000\s+evaluation\s+steps/)
-  expect(code).toBe(1)
-})
+    )
+    const planned = await planRun(world.connection, { runbook: 'own', inputs: {}, by: 'test' })
+    expect(renderPlan(planned, { columns: 300, colour: false }).join('\n')).toMatch(
+      /sh -e -c '\(the text below\)'\n +set -e\n +echo second line\n[^]*own\.yaml:6: YAML reads 3\.10 as 3\.1/,
+    )
+    const { code, out, err } = await quorate('run', 'own')
+    expect(err).toContain('YAML reads 3.10 as 3.1')
+    expect(`${out}${err}`).toMatch(/limit\s+of\s+50,000,000\s+evaluation\s+steps/)
+    expect(code).toBe(1)
+  },
+)
 
 test('`quorate plan` for a locked cluster prints the run that holds the lock', async () => {
   const asks = `runbook: 1

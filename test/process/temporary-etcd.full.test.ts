@@ -177,16 +177,21 @@ describe.each<[EtcdMinor, boolean]>(
     expect(tried).toMatchObject({ revision, keys: 2 })
   })
 
-  test("a member's own data is closed to other users, and stays refused after a foreign write", async () => {
-    const force = (run: string) => () => at.act('survivor.force', { host: 'h1' }, { ...lost, run })
-    const leases = () => at.act('survivor.leases', { host: 'h1' }, { ...lost, run: 'forced' })
-    expect(await during(expectClosed, force('forced'))).toMatchObject({ revision, keys: 2 })
-    expect(await during(expectClosed, leases)).toMatchObject({ revision: revision + 1 })
-    await expect(during(plantTxn, leases)).rejects.toThrow('1 change that Quorate did not make (transaction)')
-    await expect(leases()).rejects.toThrow(/1 change .* Do not start etcd/)
-    await expect(during(plant('role add planted'), force('again'))).rejects.toThrow('(users or roles)')
-    await expect(force('again')()).rejects.toThrow('(users or roles)')
-  })
+  campaignTest(
+    "a member's own data is closed to other users, and stays refused after a foreign write",
+    async () => {
+      const force = (run: string) => () => at.act('survivor.force', { host: 'h1' }, { ...lost, run })
+      const leases = () => at.act('survivor.leases', { host: 'h1' }, { ...lost, run: 'forced' })
+      expect(await during(expectClosed, force('forced'))).toMatchObject({ revision, keys: 2 })
+      expect(await during(expectClosed, leases)).toMatchObject({ revision: revision + 1 })
+      await expect(during(plantTxn, leases)).rejects.toThrow(
+        '1 change that Quorate did not make (transaction)',
+      )
+      await expect(leases()).rejects.toThrow(/1 change .* Do not start etcd/)
+      await expect(during(plant('role add planted'), force('again'))).rejects.toThrow('(users or roles)')
+      await expect(force('again')()).rejects.toThrow('(users or roles)')
+    },
+  )
 
   campaignTest('the expiry of a lease is no foreign write', async () => {
     const { address, clientPort } = at.lab.host('h1')

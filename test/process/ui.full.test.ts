@@ -139,12 +139,16 @@ withBrowser('the Temporal UI as the only client', () => {
     },
   )
 
-  test('a cluster is recovered, and its requester has a name and cannot approve', async () => {
+  async function loseQuorum(): Promise<void> {
     for (const host of ['h2', 'h3']) {
       await world.lab.kill(host)
-      rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
+      rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true, force: true })
     }
     await untilLeaderless(world)
+  }
+
+  campaignTest('an inspection leads to the recovery, which needs a name', async () => {
+    await loseQuorum()
     await openDetails('quorate-START-HERE', /The cluster has lost quorum/)
     const inspection = runWithId(world.connection, await start('Start etcd-inspect', signed))
     await inspection.result()
@@ -159,7 +163,10 @@ withBrowser('the Temporal UI as the only client', () => {
       stack: '',
     })
     await openDetails(unnamed, /did not give a name/)
+  })
 
+  test('a cluster is recovered, and its requester has a name and cannot approve', async () => {
+    await loseQuorum()
     await openDetails('quorate-START-HERE', /The cluster has lost quorum/)
     const run = runWithId(
       world.connection,

@@ -52,11 +52,14 @@ afterEach(async () => {
 })
 afterAll(() => at?.close())
 
-test('frozen members are unknown to the worker, and their own hosts show that the quorum is lost', async () => {
-  await Promise.all(['h1', 'h2'].map((host) => at.lab.freeze(host)))
-  await until('h3 to have no leader', async () => (await inspect()).byName['etcd-3'].serves === 'no')
-  expect(await at.act('etcd.quorum.check')).toMatchObject({ lost: true, verdict: 'yes', unseen: [] })
-})
+campaignTest(
+  'frozen members are unknown to the worker, and their own hosts show that the quorum is lost',
+  async () => {
+    await Promise.all(['h1', 'h2'].map((host) => at.lab.freeze(host)))
+    await until('h3 to have no leader', async () => (await inspect()).byName['etcd-3'].serves === 'no')
+    expect(await at.act('etcd.quorum.check')).toMatchObject({ lost: true, verdict: 'yes', unseen: [] })
+  },
+)
 
 test('members that run on other ports than the inventory says have not lost their quorum', async () => {
   const ports = await unusedPorts(8)

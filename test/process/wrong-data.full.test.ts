@@ -102,7 +102,7 @@ test('a backup is taken from a correct member and names the wrong one', async ()
   expect(outputs).toMatchObject({ differing: [wrong] })
 })
 
-test('after its replacement all members have the right value', async () => {
+campaignTest('after its replacement all members have the right value', async () => {
   await (await begin('etcd-replace-member', { member: wrong, to: 'h4', stable: '500ms' })).result()
   expect(await valuesOf(world, key)).toEqual(Array.from({ length: 3 }, () => 'the right value'))
 })

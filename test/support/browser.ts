@@ -3,6 +3,7 @@ import { createRequire } from 'node:module'
 import type { AxeResults } from 'axe-core'
 import { join, resolve } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
+import { inCampaign } from './breadth.ts'
 
 /** The directory of the screenshots. */
 const artefacts = resolve(__dirname, '../..', 'test-artefacts')
@@ -44,13 +45,19 @@ export async function openPage(browser: Browser, height: number): Promise<Page> 
   return page
 }
 
-export async function shot(page: Page, name: string): Promise<void> {
+/** Takes a screenshot in the campaign and for `npm run docs:pictures`. */
+export const shot = async (page: Page, name: string): Promise<void> => {
+  if (inCampaign) await saveScreenshot(page, name)
+}
+
+async function saveScreenshot(page: Page, name: string): Promise<void> {
   mkdirSync(artefacts, { recursive: true })
   await page.screenshot({ path: join(artefacts, name) })
 }
 
 /** Joins screenshots into one picture for the manual. */
 export async function sideBySide(browser: Browser, parts: readonly string[], name: string): Promise<void> {
+  if (!inCampaign) return
   const page = await browser.newPage({ viewport: { width: 1630, height: 840 } })
   const images = parts.map(
     (part) =>
@@ -78,7 +85,7 @@ export async function inPage<Result>(work: (page: Page) => Promise<Result>): Pro
       return await work(page)
     } catch (error) {
       const text = await page.locator('body').innerText({ timeout: 5000 }).catch(String)
-      await shot(page, 'failed.png').catch(() => undefined)
+      await saveScreenshot(page, 'failed.png').catch(() => undefined)
       throw new Error(
         `On ${page.url()}, which shows: ${text.slice(0, 2000)}\n${problems.slice(-20).join('\n')}`,
         { cause: error },

@@ -4,7 +4,7 @@ import { jobDirectory } from '../../activities/host/ssh/job.ts'
 import type { AuditEvent } from '../../audit/record/event.ts'
 import { growingHistory, type HistoryEvent } from './growing.ts'
 import { ofName, recordedEvents, recordOf } from './recorded-events.ts'
-import { patienceMs } from './until.ts'
+import { runPatienceMs } from './until.ts'
 import { jobsOf, type Started, statusOf, type World } from './world.ts'
 
 /** Sends SIGKILL to the worker as soon as the run has scheduled a step, and starts another worker. */
@@ -42,7 +42,7 @@ function withoutEnd(events: readonly AuditEvent[]): readonly string[] {
 
 /** Waits until an activity of a step is scheduled. */
 async function untilScheduled(handle: WorkflowHandle, step: string): Promise<void> {
-  for await (const events of growingHistory(handle, patienceMs))
+  for await (const events of growingHistory(handle, runPatienceMs))
     if (stepsIn(events).some((path) => `/${path}`.endsWith(`/${step}`))) return
   throw new Error(`The run ended before the step ${step}.`)
 }

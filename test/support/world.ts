@@ -17,6 +17,7 @@ import { startTemporal, type TemporalServer } from '../../lab/temporal.ts'
 import { fill, startWriter, type Writer } from '../../lab/writer.ts'
 import type { RunMemo, RunResult, RunStatus } from '../../workflows/contract/run-api.ts'
 import { eventually, until } from './until.ts'
+import { attributeNames } from '../../worker/monitoring/search-attributes.ts'
 
 const root = resolve(__dirname, '../..')
 
@@ -87,6 +88,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
       binary: temporalBinary.path,
       logFile: join(directory, 'temporal.log'),
       databaseFile: join(directory, 'temporal.db'),
+      searchAttributes: attributeNames,
     })
     closers.push(() => temporal.stop())
     const environment = {
@@ -165,7 +167,7 @@ async function resultOf(handle: WorkflowHandle, client: Client): Promise<RunResu
         const about = JSON.stringify([approval?.harm, approval?.consequences?.map(({ code }) => code)])
         throw new Error(`The run waits: ${failure.summary}: ${failure.message}\nQuestion ${ask}: ${about}`)
       }
-      await sleep(1000, undefined, { ref: false })
+      await sleep(3000, undefined, { ref: false })
     }
     return new Promise(() => undefined)
   }

@@ -13,6 +13,7 @@ import { openChannel } from './channel.ts'
 import { createEtcdPool } from './pool.ts'
 import { tokenKeeper } from './token.ts'
 import { clientUrl, peerUrl } from '../../../../dsl/etcd/layout.ts'
+import { campaignTest } from '../../../../test/support/breadth.ts'
 
 let etcd: EtcdProcesses
 let directory: string
@@ -89,32 +90,35 @@ test('an invalid token is renewed, and only once for parallel calls', async () =
   })
 })
 
-test('a token of a cluster with a longer log does not silence a member, nor hide a refused password', async () => {
-  const young = await startEtcd({ size: 1, token: 'young' })
-  const pool = createEtcdPool()
-  try {
-    await enableAuth(young)
-    const layouts = { ...etcd.inventory.etcd, d: layoutOn(young.inventory, 'a') }
-    const both = pool.cluster({ ...etcd.inventory, etcd: layouts, auth })
-    await withPool(auth, async (at) => {
-      for (let entry = 0; entry < 50; entry++) await at('a').lengthenLog()
-    })
-    const old = await both.endpoint('a').status()
-    const other = await both.endpoint('d').status()
-    expect(other.raftIndex).toBeLessThan(50)
-    expect(other.clusterId).not.toBe(old.clusterId)
-    expect((await both.endpoint('a').status()).clusterId).toBe(old.clusterId)
+campaignTest(
+  'a token of a cluster with a longer log does not silence a member, nor hide a refused password',
+  async () => {
+    const young = await startEtcd({ size: 1, token: 'young' })
+    const pool = createEtcdPool()
+    try {
+      await enableAuth(young)
+      const layouts = { ...etcd.inventory.etcd, d: layoutOn(young.inventory, 'a') }
+      const both = pool.cluster({ ...etcd.inventory, etcd: layouts, auth })
+      await withPool(auth, async (at) => {
+        for (let entry = 0; entry < 50; entry++) await at('a').lengthenLog()
+      })
+      const old = await both.endpoint('a').status()
+      const other = await both.endpoint('d').status()
+      expect(other.raftIndex).toBeLessThan(50)
+      expect(other.clusterId).not.toBe(old.clusterId)
+      expect((await both.endpoint('a').status()).clusterId).toBe(old.clusterId)
 
-    const restored = pool.cluster({ ...etcd.inventory, name: 'restored', etcd: layouts, auth })
-    await restored.endpoint('a').status()
-    process.env['QUORATE_TEST_PASSWORD'] = 'rotated'
-    await expect(restored.endpoint('d').status()).rejects.toMatchObject({ code: 'wrongPassword' })
-  } finally {
-    process.env['QUORATE_TEST_PASSWORD'] = 'secret'
-    pool.close()
-    await young.end()
-  }
-})
+      const restored = pool.cluster({ ...etcd.inventory, name: 'restored', etcd: layouts, auth })
+      await restored.endpoint('a').status()
+      process.env['QUORATE_TEST_PASSWORD'] = 'rotated'
+      await expect(restored.endpoint('d').status()).rejects.toMatchObject({ code: 'wrongPassword' })
+    } finally {
+      process.env['QUORATE_TEST_PASSWORD'] = 'secret'
+      pool.close()
+      await young.end()
+    }
+  },
+)
 
 test('such a token does not hide that a member has no leader', async () => {
   const young = await startEtcd({ size: 1, spares: 1, token: 'young' })

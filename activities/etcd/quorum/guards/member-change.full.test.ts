@@ -312,7 +312,7 @@ describe.each(everyMinor)('a member of an idle etcd %s cluster that gets a raft 
     await until('the snapshot', () => logged(member, 'applying snapshot') > before)
   }
 
-  test('becomes healthy', async () => {
+  campaignTest('becomes healthy', async () => {
     const etcd = await idleCluster()
     const leader = await leaderOf(etcd)
     await outrun(etcd, leader, leader === 'a' ? 'b' : 'a')

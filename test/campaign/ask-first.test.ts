@@ -2,7 +2,6 @@ import { closeSync, openSync, readdirSync, writeSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { fill } from '../../lab/writer.ts'
 import { approve, failureOf, waitingOf } from '../hosts/decisions.ts'
-import { campaignTest } from '../support/breadth.ts'
 import { untilSound } from '../support/membership.ts'
 import { until } from '../support/until.ts'
 import {
@@ -46,7 +45,7 @@ async function secondQuestion(started: Started) {
 }
 
 for (const [decision, phase] of Object.entries({ reject: 'rolledBack', abort: 'aborted' }))
-  campaignTest(`the data is staged while the question is open, and "${decision}" removes it`, async () => {
+  test(`the data is staged while the question is open, and "${decision}" removes it`, async () => {
     const restoring = await run('etcd-restore-snapshot')
     await waitingOf(restoring)
     const isSent = async () =>

@@ -7,7 +7,6 @@ import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { type Lab, startProcessLab } from '../../lab/process.ts'
 import { startTemporal } from '../../lab/temporal.ts'
 import { workerProcess } from '../support/world.ts'
-import { sampled } from '../support/breadth.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 
 /** `quorate fleet` on three clusters of one member each. */
@@ -125,20 +124,18 @@ test('a fleet run stops at the first failure and prints the command for the rema
   expect(runs.filter(({ id }) => id.endsWith('-south'))).toHaveLength(1)
 })
 
-test.each<[string, readonly string[], RegExp]>(
-  sampled([
-    ['no clusters', ['etcd-backup'], /--clusters is required/],
-    ['a misspelt cluster', ['etcd-backup', '--clusters', 'est'], /Did you mean "east"\?/],
-    [
-      'a canary that is not selected',
-      ['etcd-backup', '--clusters', 'env=test', '--canary', 'north'],
-      /"north" is not one of/,
-    ],
-    ['a runbook for disasters', ['etcd-recover', '--clusters', '*'], /Run it on that cluster only/],
-    ['an unknown input', ['etcd-backup', '--clusters', '*', '--input', 'kep=3'], /kep/],
-    ['an unknown runbook', ['etcd-bakup', '--clusters', '*'], /etcd-backup/],
-  ]),
-)('%s is refused, and no run is started', async (_what, words, message) => {
+test.each<[string, readonly string[], RegExp]>([
+  ['no clusters', ['etcd-backup'], /--clusters is required/],
+  ['a misspelt cluster', ['etcd-backup', '--clusters', 'est'], /Did you mean "east"\?/],
+  [
+    'a canary that is not selected',
+    ['etcd-backup', '--clusters', 'env=test', '--canary', 'north'],
+    /"north" is not one of/,
+  ],
+  ['a runbook for disasters', ['etcd-recover', '--clusters', '*'], /Run it on that cluster only/],
+  ['an unknown input', ['etcd-backup', '--clusters', '*', '--input', 'kep=3'], /kep/],
+  ['an unknown runbook', ['etcd-bakup', '--clusters', '*'], /etcd-backup/],
+])('%s is refused, and no run is started', async (_what, words, message) => {
   const before = JSON.parse((await quorate('runs', '--json')).out) as readonly { runbook: string }[]
   const { code, out, err } = await quorate('fleet', ...words)
   expect(`${out}${err}`).toMatch(message)

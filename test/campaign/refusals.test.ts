@@ -4,7 +4,6 @@ import { createServer } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { parseDocument } from 'yaml'
-import { sampled } from '../support/breadth.ts'
 import { until } from '../support/until.ts'
 import { footprint, jobsOf, leaderNow, membersNow, startWorld, type World } from '../support/world.ts'
 import { failureMessage } from '../hosts/decisions.ts'
@@ -146,7 +145,7 @@ describe('etcd-migrate-node changes nothing if', () => {
   // These cases need a mount or a network namespace, so they need root on Linux.
   const isRoot = process.platform === 'linux' && process.getuid?.() === 0
   const needRoot = new Set(['the destination has too little disk', 'the destination cannot reach the peers'])
-  describe.each(sampled(Object.entries(cases), 5))('%s', (name, { given, inputs, message }) => {
+  describe.each(Object.entries(cases))('%s', (name, { given, inputs, message }) => {
     const testIfPossible = isRoot || !needRoot.has(name) ? test : test.skip
     testIfPossible('and says why', async () => {
       const undo = await given()

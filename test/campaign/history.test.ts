@@ -2,7 +2,6 @@ import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync, cpSync 
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { compareWithInventory } from '../../activities/etcd/diagnosis/report/check-inventory.ts'
-import { campaignTest } from '../support/breadth.ts'
 import { countedRun } from '../support/counted-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { eventually } from '../support/until.ts'
@@ -80,7 +79,7 @@ test('the one member with the data wins over an empty majority', async () => {
   expect(await urgent()).toEqual([])
 })
 
-campaignTest('a reset that has caught up keeps its earlier backup until the loss is accepted', async () => {
+test('a reset that has caught up keeps its earlier backup until the loss is accepted', async () => {
   const { path } = await at.act('etcd.backup')
   await startEmpty(members)
   await write('h2', 'new/2', 'new/3', 'new/4', 'new/5')
@@ -92,35 +91,29 @@ campaignTest('a reset that has caught up keeps its earlier backup until the loss
   expect((await at.act('backup.prune'))['removed']).toContain(`h4:${path}`)
 })
 
-campaignTest(
-  'after an accepted loss, the member that had the writes is replaced without another question',
-  async () => {
-    await startEmpty(['h2', 'h3'])
-    await run('etcd-accept-loss')
-    const [first] = await urgent()
-    expect(first).toMatchObject({ code: 'member-has-other-writes', remedy: { inputs: { to: 'h1' } } })
-    expect(await run('etcd-replace-member', { ...first?.remedy.inputs, stable: '0s' })).toBe(0)
-    expect(await urgent()).toEqual([])
-  },
-)
+test('after an accepted loss, the member that had the writes is replaced without another question', async () => {
+  await startEmpty(['h2', 'h3'])
+  await run('etcd-accept-loss')
+  const [first] = await urgent()
+  expect(first).toMatchObject({ code: 'member-has-other-writes', remedy: { inputs: { to: 'h1' } } })
+  expect(await run('etcd-replace-member', { ...first?.remedy.inputs, stable: '0s' })).toBe(0)
+  expect(await urgent()).toEqual([])
+})
 
-campaignTest(
-  'a recovery finds the loss that the inspection finds, even if the leader has the data',
-  async () => {
-    await etcdctl('h1', 'put', 'held', 'the right value')
-    await at.act('etcd.backup')
-    for (const host of ['h2', 'h3']) await corruptOn(at, host)
-    const [, id = ''] = /^(\w+), started, etcd-1,/m.exec(await etcdctl('h1', 'member', 'list')) ?? []
-    const others = ['h2', 'h3'].map((host) => `${at.lab.host(host).address}:${at.lab.host(host).clientPort}`)
-    await etcdctl('h1', '--endpoints', others.join(), 'move-leader', id)
-    expect(await urgent()).toContainEqual(expect.objectContaining({ code: 'writes-lost' }))
-    expect(await at.act('recover.survey')).toMatchObject({ verdict: 'no', recommend: 'snapshot' })
-  },
-)
+test('a recovery finds the loss that the inspection finds, even if the leader has the data', async () => {
+  await etcdctl('h1', 'put', 'held', 'the right value')
+  await at.act('etcd.backup')
+  for (const host of ['h2', 'h3']) await corruptOn(at, host)
+  const [, id = ''] = /^(\w+), started, etcd-1,/m.exec(await etcdctl('h1', 'member', 'list')) ?? []
+  const others = ['h2', 'h3'].map((host) => `${at.lab.host(host).address}:${at.lab.host(host).clientPort}`)
+  await etcdctl('h1', '--endpoints', others.join(), 'move-leader', id)
+  expect(await urgent()).toContainEqual(expect.objectContaining({ code: 'writes-lost' }))
+  expect(await at.act('recover.survey')).toMatchObject({ verdict: 'no', recommend: 'snapshot' })
+})
 
 const configOn = (host: string) => at.lab.host(host).layout.environment
 
-campaignTest('a backup has the settings for hosts without a configuration', async () => {
+test('a backup has the settings for hosts without a configuration', async () => {
   for (const host of members) appendFileSync(configOn(host), 'ETCD_QUOTA_BACKEND_BYTES=3000000000\n')
   await at.act('etcd.backup')
   await wipe(members)
@@ -130,7 +123,7 @@ campaignTest('a backup has the settings for hosts without a configuration', asyn
   expect(await etcdctl('h3', 'endpoint', 'status', '-w', 'json')).toContain('"dbSizeQuota":3000000000')
 })
 
-campaignTest("a spare gets a quota that is not in the member's file", async () => {
+test("a spare gets a quota that is not in the member's file", async () => {
   const text = readFileSync(configOn('h1'), 'utf8')
   appendFileSync(configOn('h1'), 'ETCD_QUOTA_BACKEND_BYTES=3000000000\n')
   await at.lab.run('h1', 'etcd-stop')
@@ -141,7 +134,7 @@ campaignTest("a spare gets a quota that is not in the member's file", async () =
   expect(readFileSync(configOn('h4'), 'utf8')).toMatch(/QUOTA_BACKEND_BYTES=.?3000000000/)
 })
 
-campaignTest('inventory check and the inspection report the same faults', async () => {
+test('inventory check and the inspection report the same faults', async () => {
   const codes = (all: readonly Finding[]) => all.map(({ code }) => code)
   const both = async () => [
     codes((await compareWithInventory(at.environment, 'demo')).differences),
@@ -154,7 +147,7 @@ campaignTest('inventory check and the inspection report the same faults', async 
   for (const found of await both()) expect(found).toContain('writes-lost')
 })
 
-campaignTest('directories that someone moved aside are named with their keys', async () => {
+test('directories that someone moved aside are named with their keys', async () => {
   await at.lab.run('h1', 'etcd-stop')
   await write('h2', 'old/4')
   await wipe([])
