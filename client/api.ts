@@ -1,7 +1,12 @@
 /** The public types of `quorate/client`. Other programs depend on them, so do not remove or rename anything here. */
 
 export type JsonValue =
-  null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue }
+  | null
+  | boolean
+  | number
+  | string
+  | readonly JsonValue[]
+  | { readonly [key: string]: JsonValue }
 
 /** Inputs and outputs of a runbook, by name. */
 export type NamedValues = Readonly<Record<string, JsonValue>>
@@ -46,7 +51,14 @@ export interface StartOptions {
 }
 
 export type DecisionWord =
-  'approve' | 'reject' | 'confirm' | 'answer' | 'retry' | 'skip' | 'rollback' | 'abort'
+  | 'approve'
+  | 'reject'
+  | 'confirm'
+  | 'answer'
+  | 'retry'
+  | 'skip'
+  | 'rollback'
+  | 'abort'
 
 export interface DecisionOptions {
   readonly comment?: string

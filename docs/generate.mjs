@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { basename, dirname, join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
-import { format, resolveConfig } from 'prettier'
+import { format } from 'oxfmt'
 import { makeReady } from '../cli/setup.mjs'
 import { commandsPage, schemaPage, settingsPage } from './references.mjs'
 
@@ -87,9 +87,11 @@ for (const name of readdirSync(join(here, 'reference/runbooks')).filter((file) =
   stale.push(`reference/runbooks/${name}`)
   if (!process.argv.includes('--check')) rmSync(join(here, 'reference/runbooks', name))
 }
+const style = JSON.parse(readFileSync(join(here, '../.oxfmtrc.json'), 'utf8'))
 for (const [name, text] of Object.entries(pages)) {
   const path = join(here, name)
-  const wanted = await format(text, { ...(await resolveConfig(path)), filepath: path })
+  const { code: wanted, errors } = await format(path, text, style)
+  if (errors.length > 0) throw new Error(`Cannot format docs/${name}: ${errors[0].message}`)
   if (existsSync(path) && readFileSync(path, 'utf8') === wanted) continue
   stale.push(name)
   if (!process.argv.includes('--check')) writeFileSync(path, wanted)

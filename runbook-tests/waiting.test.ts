@@ -40,7 +40,7 @@ const stopped =
 const rescued = 'decide: [expire], expect: { changes: [last], notices: [rescued] }'
 const weekend = `{ wait: { window: 'Sat,Sun 02:00-04:00', zone: Europe/Berlin } }`
 
-// prettier-ignore
+// oxfmt-ignore
 test.each([
   ['an answer has its type', count, 'decide: [{ answer: q, value: "4", by: ada }], expect: { notices: [5 by ada] }'],
   ['no value is the default', count, 'decide: [answer], expect: { notices: [3 by], waits: [{ at: q, offers: [answer, reject] }] }'],
@@ -68,7 +68,7 @@ test.each([
   ['an expiry is continued', `{ ${review}, onFailure: continue }`, 'decide: [expire], expect: { changes: [last] }'],
 ])('%s', async (_what, steps, testCase) => expect(await missesOf(steps, testCase)).toEqual([]))
 
-// prettier-ignore
+// oxfmt-ignore
 test.each([
   ['decide: [{ answer: q, value: 6 }], expect: {}', '6 is not a valid answer. The answer must be an integer, at most 5.'],
   ['decide: [approve], expect: {}', 'this step needs a value; answer it instead'],

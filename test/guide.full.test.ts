@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { until } from './support/until.ts'
+import { sampled } from './support/breadth.ts'
 
 /** Runs the guide's commands in order and compares their output with what the guide shows. */
 
@@ -18,6 +19,9 @@ const blocks = Array.from(
   page.matchAll(/```sh\n(.*?)```\s*(?:```text\n(.*?)```)?/gs),
   ([, typed = '', shown = '']) => ({ typed, shown }),
 )
+
+/** CI follows the guide to the end of its first move, and the campaign follows all of it. */
+const untilFirstMove = blocks.findIndex(({ typed }) => typed.includes('run --plan')) + 1
 
 /** The commands in the guide that are expected to wait or fail. */
 const fails = /to=h[12]$|run (restart-member|etcd-clean-up)|^quorate (approve|watch)$/
@@ -43,6 +47,7 @@ afterAll(async () => {
 })
 
 test('the commands of the guide do what it says', async () => {
+  expect(untilFirstMove).toBeGreaterThan(3)
   mkdirSync(join(directory, 'bin'))
   symlinkSync(join(root, 'cli/bootstrap.mjs'), join(directory, 'bin/quorate'))
   cpSync(join(root, 'docs/guide'), join(directory, 'docs/guide'), { recursive: true })
@@ -51,7 +56,7 @@ test('the commands of the guide do what it says', async () => {
     env: { ...process.env, PATH: `${join(directory, 'bin')}:${process.env['PATH']}` },
   }
   let exports = ''
-  for (const { typed, shown } of blocks) {
+  for (const { typed, shown } of sampled(blocks, untilFirstMove)) {
     let printed = ''
     for (const line of typed
       .trim()

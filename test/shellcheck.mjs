@@ -4,6 +4,9 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
+import { cacheDirectory } from '../dist/lab/programs/binaries.js'
+
+const cwd = join(cacheDirectory(), 'shellcheck')
 
 const fetchScript = `
 set -e
@@ -14,10 +17,8 @@ $apt download shellcheck
 dpkg-deb -x shellcheck_*.deb .
 rm -rf lists archives ./*.deb ./*.bin`
 
-async function findShellcheck() {
+function findShellcheck() {
   if (spawnSync('shellcheck', ['--version']).status === 0) return 'shellcheck'
-  const { cacheDirectory } = await import('../dist/lab/programs/binaries.js')
-  const cwd = join(cacheDirectory(), 'shellcheck')
   const program = join(cwd, 'usr/bin/shellcheck')
   if (!existsSync(program) && existsSync('/usr/bin/apt-get')) {
     console.error('Fetching ShellCheck …')
@@ -36,7 +37,7 @@ const scriptsIn = (directory) =>
 
 const given = process.argv.slice(2)
 const scripts = given.length > 0 ? given : ['.ci/run', ...['activities', 'lab'].flatMap(scriptsIn)]
-const program = await findShellcheck()
+const program = findShellcheck()
 
 // The check takes a minute or more, so it is not repeated for scripts that passed with the same version and settings.
 const inputs = [...scripts, '.shellcheckrc']
@@ -46,9 +47,9 @@ const version = String(spawnSync(program, ['--version']).stdout)
 const digest = createHash('sha256')
   .update(JSON.stringify([version, scripts, inputs]))
   .digest('hex')
-const passed = '.quorate/shellcheck-passed'
-if (!existsSync(passed) || readFileSync(passed, 'utf8') !== digest) {
+const passed = join(cwd, `passed-${digest}`)
+if (!existsSync(passed)) {
   process.exitCode = spawnSync(program, ['--format=gcc', ...scripts], { stdio: 'inherit' }).status ?? 1
-  mkdirSync('.quorate', { recursive: true })
-  if (process.exitCode === 0 && given.length === 0) writeFileSync(passed, digest)
+  mkdirSync(cwd, { recursive: true })
+  if (process.exitCode === 0 && given.length === 0) writeFileSync(passed, '')
 }

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import * as markdown from 'prettier/plugins/markdown'
+import MarkdownIt from 'markdown-it'
 import { reportBuilder } from './build.ts'
 import { hostileRun, hostileTexts, mark } from '../../test/support/samples/hostile-record.ts'
 import { jsonReport } from './formats.ts'
@@ -27,39 +27,28 @@ function hostileReport(): Report {
   return report
 }
 
-interface Node {
-  readonly type: string
-  readonly value?: string
-  readonly children?: readonly Node[]
-}
-
-const flat = (node: Node): readonly Node[] => [node, ...(node.children ?? []).flatMap(flat)]
-
-test('Markdown shows foreign text only as code', async () => {
+test('Markdown shows foreign text only as code', () => {
   const text = markdownReport(hostileReport(), 0)
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the parser's types cover its options but not its syntax tree
-  const parse = markdown.parsers.markdown.parse as (text: string, options: object) => Promise<Node> | Node
-  const nodes = flat(await parse(text, {}))
-  const types = new Set(nodes.map(({ type }) => type))
-  expect([...types].toSorted()).toEqual(
-    [
-      'code',
-      'heading',
-      'inlineCode',
-      'list',
-      'listItem',
-      'paragraph',
-      'root',
-      'strong',
-      'text',
-      'thematicBreak',
-    ].toSorted(),
-  )
-  const prose = nodes.filter(({ type }) => type === 'text').map(({ value = '' }) => value)
+  const nodes = new MarkdownIt({ html: true, linkify: true })
+    .parse(text, {})
+    .flatMap((token) => token.children ?? [token])
+  const types = new Set(nodes.map(({ type }) => type.replace(/_(open|close)$/, '')))
+  expect([...types].toSorted()).toEqual([
+    'bullet_list',
+    'code_inline',
+    'fence',
+    'heading',
+    'hr',
+    'list_item',
+    'paragraph',
+    'strong',
+    'text',
+  ])
+  const prose = nodes.filter(({ type }) => type === 'text').map(({ content }) => content)
   expect(
     prose.filter((value) => /M4RK|evil|hacked|[<>`|[\]{}]|not a heading|no quote|no list/.test(value)),
   ).toEqual([])
-  expect(nodes.filter(({ value = '' }) => value.includes(mark)).length).toBeGreaterThan(100)
+  expect(nodes.filter(({ content }) => content.includes(mark)).length).toBeGreaterThan(100)
   expect(text).not.toMatch(hidden)
 })
 

@@ -113,7 +113,8 @@ export function readAlertRules(file: string, text: string): Checked<AlertRules> 
 }
 
 export type AlertRoute =
-  { readonly target: AlertTarget; readonly unattended: readonly string[] } | { readonly ignored: string }
+  | { readonly target: AlertTarget; readonly unattended: readonly string[] }
+  | { readonly ignored: string }
 
 const longestValue = 200
 

@@ -10,7 +10,7 @@ const compile = (steps: string, library = new Map()) =>
     library,
   })
 
-// prettier-ignore
+// oxfmt-ignore
 test.each([
   ['ask: { message: m, type: secret }', 'cannot ask for a secret'],
   ['ask: { message: m, type: host }', 'can choose from in "values"'],

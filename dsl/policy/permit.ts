@@ -36,7 +36,8 @@ type SomeTarget = { readonly [Part in keyof RunTarget]?: RunTarget[Part] | undef
 export type Wish = Subject & { readonly ability: Ability; readonly target: SomeTarget }
 
 export type Permission =
-  { readonly ok: true; readonly rule: string } | { readonly ok: false; readonly why: string }
+  | { readonly ok: true; readonly rule: string }
+  | { readonly ok: false; readonly why: string }
 
 /** The runbook that represents the diagnosis of an incident in a policy's rules. */
 export const inspection = systemOf().runbooks.inspect

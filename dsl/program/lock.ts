@@ -15,7 +15,9 @@ export interface RunLock {
 
 /** Identifies a lock workflow. All hosts of a run share one such workflow, which occupies a numbered slot. */
 export type LockAddress =
-  { readonly cluster: string } | { readonly name: string } | { readonly place: number }
+  | { readonly cluster: string }
+  | { readonly name: string }
+  | { readonly place: number }
 
 /** The maximum number of runs that can lock hosts at the same time. */
 export const hostLockSlots = 100

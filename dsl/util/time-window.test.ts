@@ -7,7 +7,7 @@ import { wallClockOf } from './time-zone.ts'
 const berlin = 'Europe/Berlin'
 
 /** Berlin skips 02:00 to 03:00 on 2026-03-29, and repeats that hour on 2026-10-25. Both are Sundays. */
-// prettier-ignore
+// oxfmt-ignore
 test.each([
   ['inside', '02:00-04:00', 'UTC', '2026-01-01T02:30:15Z', '2026-01-01T02:30:15Z', '2026-01-01T04:00:00Z'],
   ['as it opens', '02:00-04:00', 'UTC', '2026-01-01T02:00Z', '2026-01-01T02:00:00Z', '2026-01-01T04:00:00Z'],

@@ -28,7 +28,7 @@ const allRun = (minor: (setup: Setup) => EtcdMinor) => (after: Sight, _: Sight, 
   allServe(after) && after.serving.every(({ version }) => version === versionOf(site.lab, minor(site.setup)))
 
 const next = ({ version }: Setup): EtcdMinor =>
-  (({ '3.4': '3.5', '3.5': '3.6', '3.6': '3.7', '3.7': '3.7' }) as const)[version]
+  ({ '3.4': '3.5', '3.5': '3.6', '3.6': '3.7', '3.7': '3.7' } as const)[version]
 const previous = ({ version }: Setup): EtcdMinor => (version === '3.7' ? '3.6' : '3.5')
 
 /** Returns true if stopping one member loses quorum. */

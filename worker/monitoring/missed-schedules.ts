@@ -10,7 +10,8 @@ import { keepRepeating } from '../repeat.ts'
 export interface ScheduleHealth extends Readonly<Record<'name' | 'runbook' | 'cluster', string>> {
   /** The first time that was missed. `run` is the last run that the schedule started. */
   readonly missed?:
-    { readonly dueMs: number; readonly run: string | undefined; readonly isHeldUp: boolean } | undefined
+    | { readonly dueMs: number; readonly run: string | undefined; readonly isHeldUp: boolean }
+    | undefined
 }
 
 const [lateMs, heldUpMs] = [30_000, 15 * 60_000]

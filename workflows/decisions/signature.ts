@@ -26,7 +26,8 @@ export interface SentDecision extends SignedDecision {
 
 /** The signer of a valid decision, or why the decision is refused. Unsigned decisions can be valid. */
 export type SignatureCheck =
-  { readonly ok: true; readonly signer?: string } | { readonly ok: false; readonly why: string }
+  | { readonly ok: true; readonly signer?: string }
+  | { readonly ok: false; readonly why: string }
 
 const longestAgeMs = 5 * 60_000
 /** Allows for clock skew between the client and the server. */

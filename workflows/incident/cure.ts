@@ -63,7 +63,8 @@ export async function planRemedy(
 
 /** `refused`: the run stopped before its first step because the cluster or the runbook no longer matches the plan. */
 export type RemedyOutcome =
-  { readonly kind: 'done' } | { readonly kind: 'refused' | 'failed'; readonly why: string }
+  | { readonly kind: 'done' }
+  | { readonly kind: 'refused' | 'failed'; readonly why: string }
 
 /** Starts a run from a plan. The run can outlive the incident. A failed run is returned as a result, not thrown. */
 export async function startRemedy(

@@ -259,7 +259,14 @@ export interface DataCopy {
 }
 
 type Derived =
-  'input' | 'output' | 'timeoutMs' | 'retry' | 'preconditions' | 'names' | 'prepare' | 'bindPrecondition'
+  | 'input'
+  | 'output'
+  | 'timeoutMs'
+  | 'retry'
+  | 'preconditions'
+  | 'names'
+  | 'prepare'
+  | 'bindPrecondition'
 
 export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> extends Omit<
   Action,

@@ -51,7 +51,8 @@ export class Sudo {
   readonly #host: Host
   readonly #run: RunInSession
   #known:
-    { readonly password: string | undefined; readonly needs: Promise<SudoNeeds | undefined> } | undefined
+    | { readonly password: string | undefined; readonly needs: Promise<SudoNeeds | undefined> }
+    | undefined
 
   constructor(host: Host, run: RunInSession) {
     this.#host = host

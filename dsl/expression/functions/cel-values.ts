@@ -5,7 +5,13 @@ import { grouped } from '../../util/duration.ts'
 
 /** A value inside cel-js. Objects become Maps, so that keys such as `constructor` have no special meaning. */
 export type CelValue =
-  null | boolean | number | bigint | string | readonly CelValue[] | ReadonlyMap<string, CelValue>
+  | null
+  | boolean
+  | number
+  | bigint
+  | string
+  | readonly CelValue[]
+  | ReadonlyMap<string, CelValue>
 
 /** The paths in `Expression.doubles` as a tree. */
 export interface DoubleTree {

@@ -8,7 +8,14 @@ import type { NetworkPath, Obstacle, ObservedHost } from '../observe/observation
  * - `damaged`: the data cannot be opened.
  */
 export type HostStanding =
-  'runs' | 'startable' | 'repair' | 'failed' | 'damaged' | 'empty' | 'unknown' | 'unreachable'
+  | 'runs'
+  | 'startable'
+  | 'repair'
+  | 'failed'
+  | 'damaged'
+  | 'empty'
+  | 'unknown'
+  | 'unreachable'
 
 /** Classifies a host. Every rule for a member that is down uses this classification. */
 export function classifyHost(host: ObservedHost): HostStanding {
