@@ -1,5 +1,5 @@
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { quorate } from '../test/support/command.ts'
@@ -61,6 +61,21 @@ test('goes on after each problem, says what it could not see, and makes no file'
   expect(readdirSync(directory).toSorted()).toEqual(['inventory.yaml', 'key'])
 })
 
+test('names a custom runbook that needs a removed action, as does `quorate actions`', async () => {
+  const runbooks = mkdtempSync(join(directory, 'runbooks-'))
+  writeFileSync(
+    join(runbooks, 'old.yaml'),
+    'runbook: 1\nname: old\ntitle: Old\nsteps:\n  - uses: snapshot.fits\n',
+  )
+  const { out, states } = await doctor({ QUORATE_RUNBOOKS: runbooks })
+  expect(states).toContain('settings warning')
+  expect(out).toMatch(/old\.yaml:5: .*snapshot\.fits.* has been removed/)
+  expect(await quorate(['actions', 'snapshot.fits'], {})).toMatchObject({
+    code: 2,
+    out: expect.stringContaining('has been removed'),
+  })
+})
+
 test('with invalid settings all else is unknown', async () => {
   const { code, states } = await doctor({ QUORATE_LOG: 'xml' })
   expect(states.filter((state) => !state.endsWith('unknown'))).toEqual(['settings problem'])
@@ -74,6 +89,8 @@ test('refuses a host that the inventory lacks', async () => {
 test.each([
   [[], ['problem']],
   [['1@a quorate/0.3.0'], ['problem']],
+  // No process can have the second ID: https://man7.org/linux/man-pages/man5/proc_sys_kernel.5.html, pid_max.
+  [[1, 2 ** 22].map((pid) => `${pid}@${hostname()} quorate/0.4.0`), ['problem', 'ok']],
   [
     ['1@a quorate/0.5.0', '2@b quorate/0.6.0', '3@c'],
     ['ok', 'warning', 'problem'],

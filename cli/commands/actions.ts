@@ -1,6 +1,8 @@
 import type { ActionSpec } from '../../dsl/program/action-spec.ts'
+import { isRemovedAction } from '../../dsl/plugins.ts'
+import { removedActionsAdvice } from '../../dsl/program/outdated.ts'
 import { loadActions } from '../action-specs.ts'
-import { type Command, unknownName } from '../command.ts'
+import { type Command, unknownName, UsageError } from '../command.ts'
 import { availableWidth, table } from '../view/table.ts'
 import { hanging, wrapped } from '../view/terminal.ts'
 import { recordOf } from '../../dsl/util/json.ts'
@@ -18,7 +20,10 @@ export const actions: Command = {
       .toSorted((left, right) => (left.name < right.name ? -1 : 1))
     const [name] = positionals
     const action = name === undefined ? undefined : catalogue.get(name)
-    if (name !== undefined && action === undefined) throw unknownName('action', name, [...catalogue.keys()])
+    if (name !== undefined && action === undefined)
+      throw isRemovedAction(name)
+        ? new UsageError(`Action "${name}" has been removed. ${removedActionsAdvice}`)
+        : unknownName('action', name, [...catalogue.keys()])
     const columns = availableWidth(terminal)
     const rows = all.map(({ name, effect, title }) => [name, effect, title])
     if (flags.on('json'))

@@ -47,10 +47,7 @@ unreachable. Exits with code 2 if the file is invalid or conflicts with a change
         for (const change of pending) terminal.err(lineOf(change))
         terminal.write(patch)
       }
-      for (const { file } of patches.filter(({ applies }) => !applies))
-        terminal.err(
-          plainLine(`git cannot patch ${file} because it is not UTF-8. Apply the change manually.`),
-        )
+      for (const { obstacle } of patches) if (obstacle !== undefined) terminal.err(plainLine(obstacle))
       return flags.on('check') && patch !== '' ? exitCodes.failed : exitCodes.done
     })
   },

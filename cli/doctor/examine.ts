@@ -33,6 +33,7 @@ import { checkNotifications } from './notices.ts'
 import { checkPolicy, checkStarts } from './policy.ts'
 import { checkAuditLog } from './record.ts'
 import { checkTemporal, checkWorkers } from './temporal.ts'
+import { findInvalidRunbooks, lintRemedy } from './runbooks.ts'
 import { checkOpenRuns } from './runs.ts'
 import { checkSchedules } from './schedules.ts'
 import { checkServices } from './services.ts'
@@ -78,6 +79,10 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
     findings.push(...misspeltSettings(environment))
     const hosts = inventory && chosenHosts(inventory, asked.hosts)
     await tried('settings', 'problem', async () => findings.push(...(await checkFiles(configuration))))
+    const faults = await tried('settings', 'problem', async () =>
+      findInvalidRunbooks(configuration.runbooks, await actionsOf(configuration)),
+    )
+    for (const fault of faults?.values() ?? []) findings.push(settings.warning(fault, lintRemedy))
     const channels = await tried('notices', 'problem', async () =>
       learnChannels(await readChannels(configuration.notify, process.cwd())),
     )
@@ -106,7 +111,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       const usable = found.some(({ state }) => state === 'problem') ? undefined : connection
       if (usable) await add('workers', () => checkWorkers(usable))
       if (usable) await add('runs', async () => checkOpenRuns(usable, await actionsOf(configuration)))
-      if (usable) await add('schedules', () => checkSchedules(usable))
+      if (usable) await add('schedules', () => checkSchedules(usable, faults))
       await add('record', () => checkAuditLog(configuration, usable))
       if (usable && rules) {
         await add('policy', () => checkCallers({ ...configuration, ...rules }, usable, environment))
@@ -196,14 +201,13 @@ const actionsOf = async ({ actions }: Configuration) =>
 async function checkFiles({ policy, alerts, actions, runbooks }: Configuration) {
   await loadAlertRules(alerts)
   const own = await loadOwn(actions, catalogue)
-  const lint = 'Fix the file, and check it with `quorate lint`.'
   return [
     ...runbooks
       .filter((path) => !existsSync(path))
       .map((path) => settings.problem(`${path} does not exist.`, 'Fix QUORATE_RUNBOOKS.')),
-    ...own.problems.map((text) => settings.problem(text, lint)),
+    ...own.problems.map((text) => settings.problem(text, lintRemedy)),
     ...[...own.warnings, ...policyWarnings(await loadPolicy(policy))].map((text) =>
-      settings.warning(text, lint),
+      settings.warning(text, lintRemedy),
     ),
   ]
 }

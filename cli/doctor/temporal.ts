@@ -1,6 +1,7 @@
 import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client'
 import { packageVersion } from '../../activities/common/package-root.ts'
 import { freshPollers, type TemporalConnection } from '../../client/connection.ts'
+import { isWorkerRunning } from '../../client/is-alive.ts'
 import { catalogueId } from '../../views/pages/run-page.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -101,6 +102,7 @@ export function judgeWorkers(
   return identities.toSorted().map((identity) => {
     const polled = `${identity} polled "${queue}" within the last 75 s`
     if (versionOfWorker(identity) === own) return ok(`${polled}.`)
+    if (isWorkerRunning(identity) === false) return ok(`${polled}, and has exited.`)
     if (hasOldRules(identity)) return problem(`${polled}.`, mixedWorkersText([identity], queue))
     return warning(
       `${polled}, but its version differs from this CLI (${own}).`,

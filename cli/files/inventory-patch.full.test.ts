@@ -37,8 +37,14 @@ test('a link into the checkout names its target, and a copy elsewhere its own na
   expect(patchOf(link, root).patch).toMatch(/^--- a\/link\.yaml\n/)
 })
 
-test('a file in UTF-16 gets a patch to read', () => {
-  const file = join(sub, 'wide.yaml')
-  writeFileSync(file, '\uFEFFm1: h1\n', 'utf16le')
-  expect(patchOf(file, sub)).toMatchObject({ applies: false, patch: expect.stringContaining('+m1: h4') })
+test.each([
+  ['utf16le', '\uFEFFm1: h1\n', 'is UTF-16'],
+  ['latin1', 'm1: h1\n# café\n', 'line 2 has a character'],
+] as const)('a file in %s gets a patch to read, and the cause', (encoding, text, cause) => {
+  const file = join(sub, `${encoding}.yaml`)
+  writeFileSync(file, text, encoding)
+  expect(patchOf(file, sub)).toMatchObject({
+    obstacle: expect.stringContaining(cause),
+    patch: expect.stringContaining('+m1: h4'),
+  })
 })

@@ -6,8 +6,7 @@ import { compileTemplate, type CompiledTemplate, templateIn } from './compile-te
 import { compileDuration } from './compile-wait.ts'
 import { complain, outputType, pin, type Compiler, type TypeScope, warnOfInternal } from './compiler.ts'
 import { inheritInputs } from './given-inputs.ts'
-import type { PluginDeclaration } from '../plugin/declaration.ts'
-import { declarations } from '../plugins.ts'
+import { isRemovedAction } from '../plugins.ts'
 import { removedActionsAdvice } from '../program/outdated.ts'
 import { parseDuration } from '../util/duration.ts'
 import { suggest } from '../util/near.ts'
@@ -121,7 +120,7 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
     const hint = `Run \`quorate lint ${file}\` to list them, and restart the worker after fixing them.`
     return complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint })
   }
-  if (declarations.some((plugin: PluginDeclaration) => plugin.removedActions?.includes(name))) {
+  if (isRemovedAction(name)) {
     const message = `Action "${name}" has been removed.`
     return complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint: removedActionsAdvice })
   }

@@ -123,8 +123,11 @@ withRelease('a worker of today takes over from the last release', () => {
     expect(failure).toMatchObject({ step: 'plan', kind: 'refused', code: 'outdated-step' })
     expect(failure.message).toContain('`quorate run etcd-inspect -c edge`')
     await decide(custom, 'rollback')
-    await until('the rollback to stop', async () => (await waitingOf(custom)).note !== undefined)
-    expect((await waitingOf(custom)).note).toContain('etcd.binary.check')
+    await until('the rollback to stop', async () => (await waitingOf(custom)).rollingBack)
+    expect(await waitingOf(custom)).toMatchObject({
+      failure: { code: 'outdated-step', message: expect.stringContaining('etcd.binary.check') },
+      offers: ['retry', 'abort'],
+    })
     await decide(custom, 'abort')
     expect((await failureOf(custom)).type).toBe('RunAborted')
     expect(await followUntilHealthy({ ...world, cluster: 'edge' })).toHaveLength(1)

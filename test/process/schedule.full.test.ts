@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { checkSchedules } from '../../cli/doctor/schedules.ts'
 import { listSchedules, createSchedule, deleteSchedule } from '../../client/schedule.ts'
 import { until, eventually } from '../support/until.ts'
 import { runWithId, startWorld, type World } from '../support/world.ts'
@@ -153,5 +154,8 @@ campaignTest(
     const { findings } = JSON.parse((await quorate('doctor', '--json', '--host', 'h1')).out)
     expect(findings).toContainEqual(expect.objectContaining({ check: 'schedules', state: 'problem' }))
     expect(missed()).toBe(1)
+    expect(await checkSchedules(connection, new Map([['ask-and-wait', 'It has errors.']]))).toContainEqual(
+      expect.objectContaining({ state: 'problem', text: 'The schedule stuck cannot run. It has errors.' }),
+    )
   },
 )

@@ -67,11 +67,13 @@ export class Backward implements Direction {
 
   async handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'> {
     const at = { step, context }
-    if (step.onFailure === 'continue' && failure.code !== outdatedStep)
+    const isOutdated = failure.code === outdatedStep
+    if (step.onFailure === 'continue' && !isOutdated)
       return passOver(this.#run, this, at, 'failed', failure.message)
     const isUntouched = !this.#changed && !this.#wasTried(context)
-    // A skippable step may be on a dead host. Withdrawing would then make the rollback impossible.
-    if (isUntouched && (!step.skippable || this.#run.ports.withdrewAtSkippable?.()))
+    // A skippable step may be on a dead host. Withdrawing would then make the rollback impossible. For an outdated
+    // step, it would offer the same rollback again.
+    if (isUntouched && !isOutdated && (!step.skippable || this.#run.ports.withdrewAtSkippable?.()))
       throw new RollbackWithdrawn(withdrawal(failure))
     const offers: readonly DecisionKind[] = step.skippable ? ['retry', 'skip', 'abort'] : ['retry', 'abort']
     const skip = step.skippable ? {} : { skip: 'the runbook does not allow this step to be skipped' }
