@@ -79,6 +79,22 @@ test('the one member with the data wins over an empty majority', async () => {
   expect(await urgent()).toEqual([])
 })
 
+test.each([[[]], [['h2']]])(
+  'a forced stop backs up each version of the data. Differing: %j',
+  async (wrong) => {
+    await etcdctl('h1', 'put', 'held', 'the right value')
+    for (const host of wrong) await corruptOn(at, host)
+    for (const host of members) await etcdctl(host, 'get', 'held')
+    const { backups } = await at.act('service.stopServing', { hosts: members })
+    const held = backups.map((backup: string) => {
+      const bytes = readFileSync(backup.slice(backup.indexOf(':') + 1))
+      return bytes.includes('the wrong value') ? 'wrong' : 'right'
+    })
+    expect(new Set(held)).toEqual(new Set(wrong.length > 0 ? ['right', 'wrong'] : ['right']))
+    expect(backups.length > 1).toBe(wrong.length > 0)
+  },
+)
+
 test('a reset that has caught up keeps its earlier backup until the loss is accepted', async () => {
   const { path } = await at.act('etcd.backup')
   await startEmpty(members)

@@ -29,7 +29,7 @@ export const ofHistory = {
       sentences(
         `${cluster} has lost committed writes, for example because members started empty or from old data. It serves ${served}, which does not continue ${newer.join(' or ')}.`,
         unmounted.length > 0
-          ? `The data disk is not mounted on ${list(unmounted)}, and may have all of those writes. Mount it once etcd is stopped.`
+          ? `The data disk is not mounted on ${list(unmounted)}, and may have all of those writes. Mount it once etcd is stopped. That hides the data on ${list(unmounted)} that was written without the disk.`
           : !restorable &&
               aside.length === 0 &&
               `No copy of those writes was found. If you have one, ${managedBy ? 'restore it with the managing program' : 'pass it to etcd-restore-over'}.`,

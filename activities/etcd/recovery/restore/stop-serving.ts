@@ -12,6 +12,7 @@ import { backupSource, canTakeOn, recipientsValid } from '../../backup/snapshots
 import { tagOf, takeSnapshot } from '../../backup/snapshots/snapshot.ts'
 import { findBackups, ownDirectory } from '../../backup/snapshots/store.ts'
 import type { EndpointStatus } from '../../access/client/answers.ts'
+import { compareHashes } from '../../access/client/compare-hashes.ts'
 import { asEtcdError, EtcdError } from '../../access/client/errors.ts'
 import { endpointOn } from '../../backup/history/served.ts'
 import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
@@ -36,7 +37,7 @@ const sourcesUsable: Precondition<{ readonly cluster: string; readonly hosts: re
 export const serviceStopServing = defineAction({
   name: 'service.stopServing',
   title: 'back up and stop every cluster on the hosts',
-  doc: "Stops etcd on several hosts, whether they run a healthy cluster, an unhealthy one or several. The quorum guard does not apply. Instead, it first takes a verified snapshot of each cluster that is serving, and stops nothing if that fails. The snapshots are encrypted like backups. They stay in backups/stopped in the host's work directory, where no recovery chooses them by itself and pruning does not remove them.",
+  doc: "Stops etcd on several hosts, whether they run a healthy cluster, an unhealthy one or several. The quorum guard does not apply. Instead, it first takes a verified snapshot of each cluster that is serving, and of each follower whose data may differ from its leader's, and stops nothing if that fails. The snapshots are encrypted like backups. They stay in backups/stopped in the host's work directory, where no recovery chooses them by itself and pruning does not remove them.",
   effect: 'disrupt',
   needs: ['api', 'host', 'process'],
   service: 'stops',
@@ -68,10 +69,13 @@ export const serviceStopServing = defineAction({
       readSaved(),
       waitForAll(hosts.map((host) => readServing(host))),
     ])
-    const sources = sourcesAmong(serving.flat()).filter(
+    const all = serving.flat()
+    const sources = sourcesAmong(all)
+    const differing = await waitForAll(sources.map((source) => findDiffering(source, all)))
+    const unsaved = [...new Set([...sources, ...differing.flat()])].filter(
       ({ host }) => !saved.some((one) => one.host === host.name),
     )
-    await waitForAll(sources.map(save))
+    await waitForAll(unsaved.map(save))
     await waitForAll(names.map((host) => stopMember({ cluster, host, alone: true }, context)))
     return { backups: (await readSaved()).map(({ host, path }) => `${host}:${path}`) }
   },
@@ -104,9 +108,26 @@ async function readServing(host: EtcdHost, retries = 2): Promise<readonly Servin
 /** Returns every leader, even if several have the same IDs, and the followers whose leader is on another host. */
 function sourcesAmong(all: readonly Serving[]): readonly Serving[] {
   const leaders = all.filter(({ status }) => status.leader === status.memberId)
-  const follows = ({ status }: Serving) =>
-    leaders.some((one) => one.status.memberId === status.leader && one.status.clusterId === status.clusterId)
-  return [...leaders, ...all.filter((one) => !follows(one))]
+  return [...leaders, ...all.filter((one) => !leaders.some((leader) => follows(one, leader)))]
+}
+
+const follows = ({ status }: Serving, { status: leader }: Serving): boolean =>
+  status.leader === leader.memberId && status.clusterId === leader.clusterId
+
+/**
+ * Returns the followers that are not proven to have the leader's data. Members that started empty keep their own writes
+ * when they follow an old member, because Raft takes entries with equal indexes and terms to be equal.
+ */
+async function findDiffering(leader: Serving, all: readonly Serving[]): Promise<readonly Serving[]> {
+  const followers = all.filter((one) => one !== leader && follows(one, leader))
+  if (followers.length === 0) return []
+  const { name, cluster, context } = leader.host
+  const holders = [leader, ...followers].map(({ host }) => ({ member: host.name, host: host.name }))
+  const { outcome, byMember } = await compareHashes(context.cluster(cluster.name), holders, {
+    signal: context.signal,
+  })
+  const hash = outcome === 'unknown' ? undefined : byMember[name]
+  return followers.filter(({ host }) => hash === undefined || byMember[host.name] !== hash)
 }
 
 async function save({ host, status }: Serving): Promise<void> {
