@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
-import { requireNoNul, readTextSync } from '../activities/common/text-file.ts'
+import { requireIntact, readTextSync } from '../activities/common/text-file.ts'
 import { errorCodeOf, messageOf } from '../dsl/util/text.ts'
 import { type Flags, setting, UsageError } from './command.ts'
 
@@ -14,8 +14,11 @@ export const settingsFileOf = (service: string, root = installRoot): string =>
 /** Reads NAME=VALUE lines. A value that starts with `./` is a path next to the file. Throws `UsageError`. */
 export function readVariablesFile(file: string): Readonly<Record<string, string>> {
   try {
-    const entries = Object.entries(parseEnv(requireNoNul(readTextSync(file)))).map(
-      ([name, value]) => [name, String(value)] as const,
+    const text = readTextSync(file)
+    // Invalid bytes in a comment do no harm.
+    requireIntact(text.replaceAll('\uFFFD', ''))
+    const entries = Object.entries(parseEnv(text)).map(
+      ([name, value]) => [name, requireIntact(String(value))] as const,
     )
     return Object.fromEntries(
       entries.map(([name, value]) => [name, value.startsWith('./') ? resolve(dirname(file), value) : value]),

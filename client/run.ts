@@ -163,8 +163,8 @@ export async function describeRun(
     version,
     ...(answer === 'busy' && { busy: true }),
     ...(status && { status: asItEnded(status, summary), phase: status.view.phase }),
-    // A run that no worker has loaded yet has no requester.
-    ...(status?.by && { by: status.by }),
+    // A run that no worker has loaded yet has no requester. It may have loaded since it was described.
+    ...(status?.by && defined({ by: status.by, signer: status.signer })),
     ...defined({ recovery, link, consoleLink, cluster: status?.run.cluster }),
     ...(ending !== undefined && { ending, phase: ending.phase }),
     ...clusterOf(description, status, (summary.open && (status?.down ?? down)) || []),

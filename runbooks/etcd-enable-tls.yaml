@@ -126,7 +126,7 @@ steps:
           type: boolean
           brief: ${{ inputs.cluster }} still accepts clients without TLS or a certificate. Refuse them from now on?
           message: |
-            **${{ inputs.cluster }}** uses TLS, but anyone who can reach its client ports can still connect without TLS or a certificate. Refuse such clients from now on?
+            ${{ inputs.cluster }} uses TLS, but anyone who can reach its client ports can still connect without TLS or a certificate. Refuse such clients from now on?
 
             - `true` restarts each member once more. Clients that still use `http://` lose access, so switch them first.
             - `false` leaves the ports open until you run etcd-enable-tls again.

@@ -2,7 +2,10 @@ import { expect, test } from '@jest/globals'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { decoded, encodedLike, requireNoNul } from './text-file.ts'
+import { readVariablesFile } from '../../cli/settings.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import { resolveSecret } from './redact/secret-value.ts'
+import { decoded, encodedLike } from './text-file.ts'
 import { workerFiles } from '../engine/execute/worker-files.ts'
 
 const text = 'name: café € 😀\n'
@@ -31,8 +34,18 @@ test('a file with invalid bytes is not replaced', async () => {
   rmSync(directory, { recursive: true })
 })
 
-test('UTF-16 without a byte-order mark is not taken for a secret or a setting', () => {
-  expect(() => requireNoNul(decoded(utf16(text)))).toThrow('UTF-16 without a byte-order mark')
+test.each([
+  [utf16('A=secret'), 'UTF-16 without a byte-order mark'],
+  [Buffer.from('A=pässwort\r\n', 'latin1'), 'not valid UTF-8'],
+  [Buffer.concat([Buffer.from('A=pässwort\r\n'), latin]), undefined],
+])('a secret or a setting is read intact or refused (%#)', async (bytes, cause) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-encoding-'))
+  const file = join(directory, 'secret')
+  writeFileSync(file, bytes)
+  const secret = await resolveSecret(`file:${file}`, 'password').catch(messageOf)
+  const setting = await (async () => `A=${readVariablesFile(file)['A']}`)().catch(messageOf)
+  for (const result of [secret, setting]) expect(result).toContain(cause ?? 'A=pässwort')
+  rmSync(directory, { recursive: true })
 })
 
 test('lines may end with a carriage return alone, and a file may be empty', () => {

@@ -50,8 +50,13 @@ export function whyNotRewritable(file: string, text: string): string | undefined
   return `Cannot edit ${file}: line ${line} has a character that is not valid UTF-8. Retype it, and save the file as UTF-8. See "Save files as UTF-8" in CHANGELOG.md.`
 }
 
-/** Throws if the text has a NUL. It is for formats whose parser would accept one. */
-export function requireNoNul(text: string): string {
-  if (!text.includes('\0')) return text
-  throw new Error('it is binary, or UTF-16 without a byte-order mark. Save it as UTF-8')
+/** Throws if decoding has garbled a secret or a setting. No parser would notice that. */
+export function requireIntact(value: string): string {
+  if (value.includes('\0'))
+    throw new Error(`it is binary, or UTF-16 without a byte-order mark. ${saveAsUtf8}`)
+  if (value.includes('\uFFFD'))
+    throw new Error(`a value has a character that is not valid UTF-8. ${saveAsUtf8}`)
+  return value
 }
+
+const saveAsUtf8 = 'Save it as UTF-8. See "Save files as UTF-8" in CHANGELOG.md'

@@ -1,5 +1,6 @@
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { httpRequestChange, httpRequestRead } from './http-request.ts'
 import { requirePreconditions } from '../engine/action/preconditions.ts'
@@ -12,6 +13,21 @@ let server: Server
 let other: Server
 const seen: { method: string | undefined; url: string | undefined; headers: object; body: string }[] = []
 const base = (of = server): string => `http://127.0.0.1:${(of.address() as AddressInfo).port}`
+
+const sample = '"ä €"'
+const zipped = { 'content-encoding': 'gzip' }
+const inCharset = (name: string) => ({ 'content-type': `application/json; charset=${name}` })
+const encoded: Record<string, readonly [Record<string, string>, Buffer]> = {
+  '/mark': [{}, Buffer.from(`\uFEFF${sample}`)],
+  '/windows': [inCharset('Windows-1252'), Buffer.from('22e4208022', 'hex')],
+  '/wide': [inCharset('utf-16'), Buffer.from(`\uFEFF${sample}`, 'utf16le')],
+  '/no-such-charset': [inCharset('utf8mb4'), Buffer.from(sample)],
+  '/gzip': [zipped, gzipSync(sample)],
+  '/brotli': [{ 'content-encoding': 'br' }, brotliCompressSync(sample)],
+  '/gzip-cut': [zipped, gzipSync(sample).subarray(0, -4)],
+  '/gzip-long': [zipped, gzipSync('x'.repeat(2_000_000))],
+  '/compress': [{ 'content-encoding': 'compress' }, Buffer.from(sample)],
+}
 
 beforeAll(async () => {
   server = createServer((request, response) => {
@@ -26,6 +42,12 @@ beforeAll(async () => {
       if (url === '/see') return void response.writeHead(303, { location: '/result' }).end()
       if (url === '/away') return void response.writeHead(307, { location: 'http://localhost:1/' }).end()
       if (url === '/round') return void response.writeHead(302, { location: '/round' }).end()
+      if (url === '/half')
+        return void response
+          .writeHead(200, { 'content-length': 9 })
+          .write('x', () => request.socket.destroy())
+      const [sentHeaders, bytes] = encoded[url] ?? []
+      if (bytes) return void response.writeHead(200, sentHeaders).end(bytes)
       if (url === '/long') return void response.end('x'.repeat(2_000_000))
       response.writeHead(Number(/\d{3}/.exec(url)?.[0] ?? 200)).end(JSON.stringify({ got: body, n: 1 }))
     })
@@ -43,6 +65,26 @@ const read = (path: string, more = {}) =>
   httpRequestRead.prepare({ url: `${base()}${path}`, ...more }).run(context as never)
 const change = (path: string, more = {}) =>
   httpRequestChange.prepare({ url: `${base()}${path}`, ...more }).run(context as never)
+
+test.each(['/mark', '/windows', '/wide', '/no-such-charset', '/gzip', '/brotli'])(
+  '%s is decoded',
+  async (path) => {
+    expect(await read(path, { returns: { json: 'string' } })).toMatchObject({ returned: 'ä €' })
+  },
+)
+
+test.each(['/half', '/gzip-cut', '/gzip-long', '/compress'])(
+  '%s is never taken for a response',
+  async (path) => {
+    const message = expect.stringContaining('status 200, but the response cannot be read')
+    await expect(read(path)).rejects.toMatchObject({ name: 'ActionError', message })
+    await expect(change(path)).rejects.toMatchObject({ name: 'UnknownOutcomeError', message })
+  },
+)
+
+test('a change that is redirected names the target', async () => {
+  await expect(change('/away')).rejects.toThrow('redirects to http://localhost:1/,')
+})
 
 test('a short secret header is redacted from the answer', async () => {
   process.env['QUORATE_TEST_PIN'] = 'zq7x'

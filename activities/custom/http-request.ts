@@ -146,9 +146,14 @@ function withQuery(url: string, query: string): string {
  * not help. 307 and 308 ask the client to repeat the request at another URL. After any other status, the change may
  * have been applied; a 303, for example, usually points to the result.
  */
-function unexpected(host: string, { status, body }: HttpAnswer, reads: boolean): Error {
+function unexpected(host: string, { status, body, location }: HttpAnswer, reads: boolean): Error {
   const said = redactedEnd(body, 500)
   const message = `${host} returned status ${status}${said === '' ? '.' : `: ${said}`}`
+  // The query of the target can contain secrets.
+  if (location !== undefined && [307, 308].includes(status))
+    return new ActionError(
+      `${message} It redirects to ${location.replace(/[?#].*/s, '')}, but a change does not follow redirects. Use that URL.`,
+    )
   if (reads || [307, 308, 425, 429].includes(status)) return new ActionError(message)
   if (status < 400)
     return new UnknownOutcomeError(

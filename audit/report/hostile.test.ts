@@ -62,6 +62,12 @@ test('HTML has foreign text in no tag, except in labels', () => {
   expect(text).not.toMatch(hidden)
 })
 
+test.each([markdownReport, htmlReport])('a question keeps its asterisks in %p', (write) => {
+  const report = hostileReport()
+  const decisions = report.decisions.map((one) => ({ ...one, message: 'rm -r **a**' }))
+  expect(write({ ...report, decisions }, 0)).toContain('rm -r **a**')
+})
+
 test('JSON contains everything and can be parsed again', () => {
   const report = hostileReport()
   expect(JSON.parse(Buffer.from(jsonReport(report), 'utf8').toString('utf8'))).toEqual(

@@ -178,8 +178,6 @@ export interface DecisionReport {
   readonly summary?: string
   readonly what?: string
   readonly message?: string
-  /** True if `**` in the message does not mark bold text. */
-  readonly isPlain?: true
   readonly roles?: readonly string[] | undefined
   readonly people?: number | undefined
   /** A description of the values that the question accepted. */

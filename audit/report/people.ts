@@ -43,7 +43,7 @@ export function peopleCollector() {
         case 'asked': {
           const { ask, step, summary, what, message, by: roles, people, allows, harm } = entry
           const asking = { summary, what, message, askedMs: atMs, roles, people, allows, harm }
-          Object.assign(decisionOn(ask, step), asking, entry.isPlain && { isPlain: true })
+          Object.assign(decisionOn(ask, step), asking)
           return
         }
         case 'decision': {

@@ -139,8 +139,7 @@ function questionBlocks(decision: Report['decisions'][number]): Blocks {
           step && phrase`step ${step}`,
         ]),
       ),
-    // A runbook marks bold text with `**`.
-    text !== undefined && messageBlock(decision.isPlain ? text : text.replace(/\*\*([^*\n]+)\*\*/g, '$1')),
+    text !== undefined && messageBlock(text),
     decision.harm && note(phrase`An approval covers ${harmText(decision.harm)}.`),
     allows !== undefined && note(phrase`${allows}`),
     listBlock([

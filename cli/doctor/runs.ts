@@ -60,7 +60,7 @@ async function checkRun(
   return [
     problem(
       missing.map(({ what, neededTo }) => `To ${neededTo}, the run ${id} needs ${what}.`).join('\n'),
-      `End the run before you stop the old workers: \`quorate show ${id}\`. For a custom action, check QUORATE_ACTIONS. ${removedActionsAdvice}`,
+      `End the run, if possible while the old workers still run: \`quorate show ${id}\`. For a custom action, check QUORATE_ACTIONS. ${removedActionsAdvice}`,
     ),
   ]
 }

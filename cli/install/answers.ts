@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { z } from 'zod'
-import { readTextSync } from '../../activities/common/text-file.ts'
+import { readTextSync, requireIntact } from '../../activities/common/text-file.ts'
 import { orElse } from '../../dsl/util/attempt.ts'
 import { type Flags, unknownName, UsageError } from '../command.ts'
 import { requireTeam, teamIn } from '../files/starter-policy.ts'
@@ -117,9 +117,9 @@ export function answersOf(flags: Flags, root: string, earlier: InstallAnswers | 
 export function readGivenFiles(flags: Flags) {
   const read = (flag: string, isValid: (text: string) => unknown, expected: string): string | undefined => {
     const file = flags.text(flag)
-    const text = file === undefined ? undefined : orElse(() => readTextSync(file).trim())
+    const text = file === undefined ? undefined : orElse(() => requireIntact(readTextSync(file)).trim())
     if (file === undefined || (text && orElse(() => isValid(text)))) return text
-    throw invalidValue(`--${flag}`, file, `a readable file with ${expected}`)
+    throw invalidValue(`--${flag}`, file, `a readable UTF-8 file with ${expected}`)
   }
   return {
     clientSecret: read(

@@ -23,8 +23,6 @@ interface Question extends Pick<Approval, 'brief' | 'by' | 'people' | 'notReques
   readonly what: 'approval' | 'manual' | 'value' | 'override' | 'request' | FailureKind
   /** The question or failure message. At most 4000 characters. */
   readonly message: string
-  /** True if `message` lists consequences, in which `**` does not mark bold text. */
-  readonly isPlain?: true
   readonly offers: readonly DecisionKind[]
   readonly expires?: string
   /** A description of the values that an `ask` allowed. */

@@ -54,7 +54,6 @@ export function askedEntry(waiting: Waiting): NewEntry {
     summary: failure.summary,
     what: approval ? askedFor(approval) : failure.kind,
     message: shortened(approval?.message ?? failure.message, longestMessage),
-    ...(approval?.consequences && { isPlain: true }),
     ...(approval?.brief !== undefined && { brief: leadText(waiting) }),
     ...defined({ by: approval?.by, people: approval?.people, notRequester: approval?.notRequester }),
     ...(approval?.expiresMs !== undefined && { expires: new Date(approval.expiresMs).toISOString() }),

@@ -7,6 +7,7 @@ import { withoutBrackets } from '../../../dsl/util/address.ts'
 import { proxyFor } from '../../../dsl/util/proxy.ts'
 import { authorityHint, errorCodeOf, messageOf } from '../../../dsl/util/text.ts'
 import type { Allowed } from './allowed.ts'
+import { readBody } from './body.ts'
 import { basicLogin, proxyUrl } from './proxy.ts'
 
 export interface HttpRequest {
@@ -25,6 +26,8 @@ export interface HttpRequest {
 export interface HttpAnswer {
   readonly status: number
   readonly body: string
+  /** The target of a redirect that was not followed. */
+  readonly location?: string
 }
 
 /**
@@ -34,7 +37,6 @@ export interface HttpAnswer {
 export type SendHttp = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>
 
 const mostRedirects = 5
-const longestBody = 1_048_576
 
 export function createHttp(allowed: Allowed, environment = process.env): SendHttp {
   return async (asked, signal) => {
@@ -42,7 +44,8 @@ export function createHttp(allowed: Allowed, environment = process.env): SendHtt
     for (let redirects = 0; ; redirects++) {
       const proxy = proxyFor(urlOf(request.url), environment)
       const route = { allowed, environment, proxy: proxy === undefined ? undefined : proxyUrl(proxy) }
-      const { answer, location } = await sendOnce(request, route, signal)
+      const answer = await sendOnce(request, route, signal)
+      const { location } = answer
       if (location === undefined || !asked.reads) return answer
       if (redirects === mostRedirects)
         throw new ActionError(`${asked.url} redirects more than ${mostRedirects} times.`)
@@ -71,15 +74,10 @@ interface Route {
   readonly proxy: URL | undefined
 }
 
-interface Sent {
-  readonly answer: HttpAnswer
-  readonly location?: string
-}
-
-async function sendOnce(asked: HttpRequest, route: Route, signal: AbortSignal): Promise<Sent> {
+async function sendOnce(asked: HttpRequest, route: Route, signal: AbortSignal): Promise<HttpAnswer> {
   const url = urlOf(asked.url)
   const addresses = await allowedAddressesOf(url, route)
-  if (asked.unsent) return { answer: { status: 0, body: '' } }
+  if (asked.unsent) return { status: 0, body: '' }
   // Connect to the addresses that were checked. The name must not be resolved again.
   const resolved: LookupFunction = (_name, { all }, done) => {
     const [{ address, family } = { address: '', family: 4 }] = addresses
@@ -106,7 +104,11 @@ async function sendOnce(asked: HttpRequest, route: Route, signal: AbortSignal): 
   try {
     signal.throwIfAborted()
     const path = `${url.pathname}${url.search}`
-    return await read(await dispatcher.request({ origin: url.origin, path, method, headers, body }), asked)
+    return await read(
+      await dispatcher.request({ origin: url.origin, path, method, headers, body }),
+      asked,
+      signal,
+    )
   } catch (error) {
     if (error instanceof ActionError || error instanceof UnknownOutcomeError || signal.aborted) throw error
     const code = errorCodeOf(error)
@@ -157,24 +159,18 @@ async function allowedAddressesOf(url: URL, { allowed, proxy }: Route): Promise<
   )
 }
 
-async function read(response: Dispatcher.ResponseData, { reads }: HttpRequest): Promise<Sent> {
-  const { statusCode: status, headers, body } = response
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of body as AsyncIterable<Buffer>) {
-    bytes += chunk.length
-    if (bytes > longestBody) {
-      if (reads) throw new ActionError('The response is larger than 1 MiB.')
-      throw new UnknownOutcomeError(
-        `The server returned status ${status}, but the response is larger than 1 MiB. The change may have been applied.`,
-      )
-    }
-    chunks.push(chunk)
-  }
+async function read(
+  response: Dispatcher.ResponseData,
+  { reads }: HttpRequest,
+  signal: AbortSignal,
+): Promise<HttpAnswer> {
+  const { statusCode: status, headers } = response
+  const body = await readBody(response).catch((error: unknown) => {
+    if (signal.aborted) throw error
+    const why = `The server returned status ${status}, but the response cannot be read: ${messageOf(error)}.`
+    throw reads ? new ActionError(why) : new UnknownOutcomeError(`${why} The change may have been applied.`)
+  })
   const [location] = [headers['location']].flat()
   const redirects = [301, 302, 303, 307, 308].includes(status)
-  return {
-    answer: { status, body: Buffer.concat(chunks).toString() },
-    ...(redirects && location !== undefined && { location }),
-  }
+  return { status, body, ...(redirects && location !== undefined && { location }) }
 }

@@ -1,6 +1,6 @@
 import { errorCodeOf, messageOf } from '../../../dsl/util/text.ts'
 import { InputError, RefusedError } from '../failure.ts'
-import { requireNoNul, readText } from '../text-file.ts'
+import { requireIntact, readText } from '../text-file.ts'
 import { secrets } from './secrets.ts'
 
 /**
@@ -28,12 +28,11 @@ async function readSecret(
         `The environment variable ${name} (${where}) is not set. Set it in the worker's environment.`,
       )
   } else if (reference.startsWith('file:')) {
-    const text = await readText(name)
-      .then(requireNoNul)
+    value = await readText(name)
+      .then((text) => requireIntact(text.split(/\r?\n/, 1).join('')))
       .catch((error: unknown) => {
         throw failure(`Could not read ${name} (${where}): ${errorCodeOf(error) || messageOf(error)}.`)
       })
-    value = text.split(/\r?\n/)[0]
     if (!value) throw failure(`The first line of ${name} (${where}) is empty. It must contain the secret.`)
   } else throw failure(`${where} must be a reference to a secret: env:NAME or file:PATH.`)
   secrets.add(where, value)
