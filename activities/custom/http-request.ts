@@ -152,7 +152,7 @@ function unexpected(host: string, { status, body, location }: HttpAnswer, reads:
   // The query of the target can contain secrets.
   if (location !== undefined && [307, 308].includes(status))
     return new ActionError(
-      `${message} It redirects to ${location.replace(/[?#].*/s, '')}, but a change does not follow redirects. Use that URL.`,
+      `${host} returned status ${status} and redirects to ${location.replace(/[?#].*/s, '')}, but a change does not follow redirects. Use that URL.`,
     )
   if (reads || [307, 308, 425, 429].includes(status)) return new ActionError(message)
   if (status < 400)

@@ -1,3 +1,4 @@
+import { mayCause } from '../../dsl/policy/policy-fits.ts'
 import { amountText } from '../../dsl/util/duration.ts'
 import { diagramOf } from './page-diagram.ts'
 import { stepsMarkdown } from './page-steps.ts'
@@ -88,8 +89,10 @@ function lockText({ effect, cluster, lock }: Program): string {
     : templateCode(cluster)
 }
 
-function quorumText({ quorum, steps, actions }: Program): string {
-  if (quorum === 'kept') return 'a member is only stopped while the others form a healthy quorum'
+function quorumText(program: Program): string {
+  const { quorum, steps, actions } = program
+  const exception = mayCause(program, 'outage') ? ', unless you approve an outage' : ''
+  if (quorum === 'kept') return `a member is only stopped while the others form a healthy quorum${exception}`
   const lost = 'refused while any member has a leader or can serve a quorum read'
   const keeping = everyStep(steps).flatMap((step) =>
     step.kind === 'call' && step.quorum === 'kept' && disrupts(step.steps, actions)
@@ -97,7 +100,7 @@ function quorumText({ quorum, steps, actions }: Program): string {
       : [],
   )
   if (keeping.length === 0) return `lost; the run is ${lost}`
-  return `kept by ${[...new Set(keeping)].join(' and ')}; the other disruptive steps assume a lost quorum and are ${lost}`
+  return `assumed by ${[...new Set(keeping)].join(' and ')}; the other disruptive steps assume a lost quorum and are ${lost}`
 }
 
 const disrupts = (steps: readonly Step[], actions: Program['actions']): boolean =>
