@@ -160,6 +160,9 @@ class Play {
     this.#tell(outcome.end === 'done' ? 'ran' : `not run (${outcome.message.slice(0, 120)})`)
     const refused = procedure.recovers && before.serving.length > 0
     const expected = refused ? 'is refused' : mustEndWell(this.drawn) ? 'ends well' : 'either'
+    // After a cut in one direction, a member serves intermittently, so the run may not find the cluster that the plan saw.
+    const mayFlap = this.drawn.fault?.name === 'one-way-cut' && whyUnhealthy(before) !== undefined
+    const predicted = mayFlap && outcome.end === 'done' ? { ...plan, ready: true } : plan
     let complaint: Complaint
     let isUnchanged = false
     const after = await witness.settle(async (sight) => {
@@ -170,11 +173,9 @@ class Play {
       ]
       isUnchanged = outcome.end === 'failed' && changed.length === 0
       const achieved = outcome.end === 'done' && (await procedure.achieved(sight, before, site))
-      complaint = judgeRun({ plan, outcome, changed, expected, achieved, before, after: sight })
+      complaint = judgeRun({ plan: predicted, outcome, changed, expected, achieved, before, after: sight })
       return complaint === undefined
     }, 8000)
-    // After a cut in one direction, a member serves intermittently, so the run may not find the cluster that the plan saw.
-    const mayFlap = this.drawn.fault?.name === 'one-way-cut' && whyUnhealthy(before) !== undefined
     if (mayFlap && plan.ready && isUnchanged && repeats > 0)
       return this.#perform(site, procedure, after, repeats - 1)
     raise(complaint)

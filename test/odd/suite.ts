@@ -7,6 +7,9 @@ import { playCase } from './play.ts'
 
 const { QUORATE_ODD_LOG: log, QUORATE_ODD_SHRINK: shrinks } = process.env
 
+/** No smaller case is started after this time, so that a failure does not hold up the campaign. */
+const shrinkMs = 5 * 60_000
+
 /**
  * Registers a test for each case of a selection (see `selectCases`). A failed case is shrunk unless QUORATE_ODD_SHRINK
  * is 0. If QUORATE_ODD_LOG is set, one line per case is appended to that file.
@@ -36,13 +39,15 @@ async function tryCase(operator: Operator, title: string, drawn: Case): Promise<
   if (log !== undefined) appendFileSync(log, `${line.replace(/\s+/g, ' ')}\n`)
   if (failure === undefined) return ''
   const logTail = operator.workerLog().slice(-3000)
-  const fails = async (smaller: Case) => (await playCase(operator, smaller)).failure?.stage === failure.stage
+  const deadlineMs = Date.now() + shrinkMs
+  const fails = async (smaller: Case) =>
+    Date.now() < deadlineMs && (await playCase(operator, smaller)).failure?.stage === failure.stage
   return [
     `${failure.stage}: ${failure.message}`,
     `Before that: ${story.join(', ')}`,
     `The worker's log ends with: ${logTail}`,
     `Again (${title}): ${commandOf(drawn)}`,
-    ...(shrinks === '0' ? [] : [`Smallest case: ${commandOf(await shrinkCase(drawn, fails))}`]),
+    ...(shrinks === '0' ? [] : [`Smallest case found: ${commandOf(await shrinkCase(drawn, fails))}`]),
   ].join('\n')
 }
 

@@ -139,8 +139,10 @@ withBrowser('the Temporal UI as the only client', () => {
     },
   )
 
+  const dying = ['h2', 'h3']
+  /** Does nothing more if an earlier test has called it. */
   async function loseQuorum(): Promise<void> {
-    for (const host of ['h2', 'h3']) {
+    for (const host of dying.splice(0)) {
       await world.lab.kill(host)
       rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true, force: true })
     }

@@ -43,8 +43,10 @@ test('an installation is small, and has the versions that were tested', async ()
 
 test('a global installation from a git URL names the flag that it needs, and works with it', async () => {
   const prefix = join(directory, 'from-git')
+  // `npm run --silent` would pass its log level on, and hide the message.
+  const options = ['--global', '--prefix', prefix, '--loglevel=error']
   const installFromGit = (...flags: readonly string[]) =>
-    runCommand('npm', ['install', '--global', '--prefix', prefix, ...flags, `git+file://${packageRoot()}`], {
+    runCommand('npm', ['install', ...options, ...flags, `git+file://${packageRoot()}`], {
       cwd: directory,
       timeoutMs: 840_000,
       linesInError: 10,

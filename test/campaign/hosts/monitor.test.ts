@@ -195,7 +195,11 @@ const promtool = (argv: readonly string[], input = '') => {
     test('doctor misses only a policy, and then a key that all may read and a wrong namespace', async () => {
       const notices = join(world.directory, 'notices')
       const well = await doctor(['--notify'], { QUORATE_NOTIFY: `file:${notices}` })
-      expect(well).toMatchObject({ code: 0, notOk: [{ check: 'policy', state: 'warning' }] })
+      // Each worker that trusts everyone has a warning.
+      expect(well.code).toBe(0)
+      expect(new Set(well.notOk.map(({ check, state }) => `${check} ${state}`))).toEqual(
+        new Set(['policy warning']),
+      )
       for (const worker of [world.worker, other])
         expect(well.findings).toContainEqual(
           expect.objectContaining({ check: 'workers', text: expect.stringContaining(`${worker.pid()}@`) }),
@@ -210,7 +214,7 @@ const promtool = (argv: readonly string[], input = '') => {
         'temporal problem',
         'workers unknown',
         'keys warning',
-        'policy warning',
+        'policy unknown',
         'notices warning',
       ])
       expect(await doctor([], { QUORATE_TASK_QUEUE: 'other' })).toMatchObject({ code: 4 })

@@ -22,24 +22,20 @@ import { rootFileSystem } from '../../../lab/hosts/root-file-system.ts'
 import { etcdctlClient } from './etcdctl-client.ts'
 import { layouts } from './layouts.ts'
 
-/**
- * Runs `discover` and every main procedure on etcd as set up by six installers, with one client writing throughout.
- */
-
 jest.setTimeout(1_200_000)
 
-for (const [
-  name,
-  {
+/** Runs `discover` and every main procedure on etcd as an installer sets it up, with one client writing throughout. */
+export function testLayout(name: string): void {
+  const {
     lab,
     install,
     config: [config, rights],
     upgrades,
     password,
     isSpareBare,
-  },
-] of Object.entries(layouts))
-  (install ? describeOnHosts : describeOnKubeadm)(`etcd as ${name} installs it`, () => {
+  } = layouts[name] ?? unknown(name)
+  const describeLayout = install ? describeOnHosts : describeOnKubeadm
+  describeLayout(`etcd as ${name} installs it`, () => {
     let world: HostsWorld
     let writer: Writer
     const address = (host: string) => world.lab.host(host).address
@@ -284,3 +280,8 @@ for (const [
       await run('etcd-backup')
     })
   })
+}
+
+function unknown(name: string): never {
+  throw new Error(`There is no layout named ${name}.`)
+}

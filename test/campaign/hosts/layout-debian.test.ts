@@ -1,0 +1,3 @@
+import { testLayout } from './layout-suite.ts'
+
+testLayout("Debian's package")

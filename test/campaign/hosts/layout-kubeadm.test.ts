@@ -1,0 +1,3 @@
+import { testLayout } from './layout-suite.ts'
+
+testLayout('kubeadm')
