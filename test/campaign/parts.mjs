@@ -28,7 +28,7 @@ export function campaignParts() {
 
 /** The seconds of a part that has not been measured. */
 const estimateFor = (path) =>
-  path.includes('/hosts/') ? 700 : { campaign: 350, procedures: 600, full: 150, unit: 30 }[tierOf(path)]
+  path.includes('/hosts/') ? 450 : { campaign: 250, procedures: 400, full: 150, unit: 30 }[tierOf(path)]
 
 /** Saves measured seconds by path, and forgets parts that no longer exist. */
 export function recordTimes(measured) {

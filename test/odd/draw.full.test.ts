@@ -50,6 +50,7 @@ test.each([
   ['mount-pint', /No entry is named mount-pint/],
   ['size-1,size-2', /exclude each other/],
   ['size-1,member-stopped', /exclude each other/],
+  ['pausing-members,host-off', /exclude each other/],
   ['move,replace', /more than one/],
   ['9-3', /is empty/],
 ])('the selection %s is refused', (text, message) => {

@@ -4,6 +4,7 @@ import { faults } from './faults.ts'
 import { oddities } from './oddities.ts'
 import { procedures } from './procedures.ts'
 import { ordinarySetup, type Setup } from './setup.ts'
+import { pauseMembers } from './slowness.ts'
 
 export interface Case {
   readonly oddities: readonly Oddity[]
@@ -35,8 +36,16 @@ export function isPossible(drawn: Case): boolean {
   const all = entriesOf(drawn)
   const decided = all.flatMap(({ name, decides = [] }) => [name, ...decides])
   const setup = setupOf(drawn)
-  return new Set(decided).size === decided.length && all.every(({ fits }) => fits?.(setup) ?? true)
+  if (new Set(decided).size < decided.length || pausesCostQuorum(drawn, setup)) return false
+  return all.every(({ fits }) => fits?.(setup) ?? true)
 }
+
+/**
+ * A fault may use up the failure tolerance of fewer than five members. Each pause is then a real outage, which the
+ * witness cannot judge because it looks only before and after.
+ */
+const pausesCostQuorum = ({ fault }: Case, { slowness, size }: Setup): boolean =>
+  slowness.includes(pauseMembers) && fault !== undefined && fault.breaks !== 'quorum' && size < 5
 
 /** Returns true if a careful operator would go ahead with the run, so refusing it would be wrong. */
 export function mustEndWell(drawn: Case): boolean {
