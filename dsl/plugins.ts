@@ -1,11 +1,7 @@
 import { etcd, kubernetes } from './etcd/plugin.ts'
-import type { PluginDeclaration } from './plugin/declaration.ts'
 
 /** The list of plugins. The first system in it is the kind of a cluster that specifies none. */
 export const declarations = [etcd, kubernetes] as const
-
-export const isRemovedAction = (name: string): boolean =>
-  declarations.some((plugin: PluginDeclaration) => plugin.removedActions?.includes(name))
 
 /** A part of each plugin that is loaded separately. The compiler keeps it in step with the list. */
 export type ByPlugin<Part> = Readonly<Record<(typeof declarations)[number]['name'], Part>>
