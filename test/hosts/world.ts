@@ -106,7 +106,7 @@ function canHaveHosts(): boolean {
 /** Runs a shell script on a host and returns its trimmed stdout. Throws if the exit code is not 0. */
 export async function shell(lab: HostsLab, host: string, script: string): Promise<string> {
   const { code, stdout, stderr } = await lab.run(host, ['sh', '-c', script])
-  if (code !== 0) throw new Error(`${script} on ${host} ended with ${code}: ${stderr}`)
+  if (code !== 0) throw new Error(`${script} on ${host} ended with ${code}: ${stderr}${stdout}`)
   return stdout.trim()
 }
 

@@ -22,10 +22,13 @@ export async function finishControlPlane(lab: HostsLab): Promise<void> {
       } finally {
         client.close()
       }
-      if (index === 0) await runPhase(lab, host, 'upload-config', 'all')
       await runPhase(lab, host, 'mark-control-plane')
     }),
   )
+  // The `kubelet` phase also annotates its node with the CRI socket, without which `kubeadm upgrade node` fails.
+  // Source: kubeadm 1.33, `cmd/kubeadm/app/cmd/phases/init/uploadconfig.go`.
+  for (const [index, host] of hosts.entries())
+    await runPhase(lab, host, 'upload-config', index === 0 ? 'all' : 'kubelet')
 }
 
 const SERVICE_ACCOUNTS = '/api/v1/namespaces/default/serviceaccounts'
