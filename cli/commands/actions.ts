@@ -1,5 +1,5 @@
 import type { ActionSpec } from '../../dsl/program/action-spec.ts'
-import { isRemovedAction } from '../../dsl/plugin/removed-actions.ts'
+import { isRemovedAction } from '../../dsl/removed-actions.ts'
 import { removedActionsAdvice } from '../../dsl/program/outdated.ts'
 import { loadActions } from '../action-specs.ts'
 import { type Command, unknownName, UsageError } from '../command.ts'

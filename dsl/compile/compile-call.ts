@@ -6,7 +6,7 @@ import { compileTemplate, type CompiledTemplate, templateIn } from './compile-te
 import { compileDuration } from './compile-wait.ts'
 import { complain, outputType, pin, type Compiler, type TypeScope, warnOfInternal } from './compiler.ts'
 import { inheritInputs } from './given-inputs.ts'
-import { isRemovedAction } from '../plugin/removed-actions.ts'
+import { isRemovedAction } from '../removed-actions.ts'
 import { removedActionsAdvice } from '../program/outdated.ts'
 import { parseDuration } from '../util/duration.ts'
 import { suggest } from '../util/near.ts'
