@@ -1,7 +1,8 @@
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../../common/failure.ts'
 import { type DestinationContext, filesAt } from '../snapshots/files.ts'
-import { type BackupLocation, type Backups, findBackups } from '../snapshots/store.ts'
+import { type Backups, findBackups } from '../snapshots/store.ts'
+import type { BackupLocation } from '../snapshots/destinations.ts'
 import { chainDestinations, listChains, listSegments, mayContinue, revisionOf } from './chain.ts'
 import { type ChainEnd, idleEveryMs } from './follow.ts'
 

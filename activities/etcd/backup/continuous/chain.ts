@@ -5,7 +5,7 @@ import { plainName } from '../../../host/files/shell-functions.ts'
 import { decryption, type Transform } from '../snapshots/age.ts'
 import { pathIn, readWhole, type StoredFiles } from '../snapshots/files.ts'
 import type { BackupManifest } from '../snapshots/manifest.ts'
-import type { BackupLocation } from '../snapshots/store.ts'
+import type { BackupLocation } from '../snapshots/destinations.ts'
 import { openArchive, uncovered } from './archive.ts'
 import {
   byBeginning,

@@ -4,7 +4,7 @@ import { collect } from '../../../common/in-order.ts'
 import { filesAt, type DestinationContext } from '../snapshots/files.ts'
 import type { BackupManifest } from '../snapshots/manifest.ts'
 import type { Repository } from '../snapshots/repository.ts'
-import type { BackupLocation } from '../snapshots/store.ts'
+import type { BackupLocation } from '../snapshots/destinations.ts'
 import { begunMs, chainDestinations, listChains, mayContinue, revisionOf, unbroken } from './chain.ts'
 import { byBeginning, parseSegmentName, type TimeSpan, untimedNamed } from './piece.ts'
 

@@ -2,7 +2,8 @@ import type { ContinuousBackup } from '../../../../dsl/inventory/backup-settings
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../../common/failure.ts'
 import { type DestinationContext, filesAt, type StoredFiles } from '../snapshots/files.ts'
-import { type BackupLocation, findBackups } from '../snapshots/store.ts'
+import { findBackups } from '../snapshots/store.ts'
+import type { BackupLocation } from '../snapshots/destinations.ts'
 import { Lineage } from '../snapshots/timeline.ts'
 import { dueForMerging, mergeSegments } from './archive.ts'
 import {

@@ -3,7 +3,7 @@ import { removeArgv } from '../../../host/files/shell-functions.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { encryption } from './age.ts'
 import { storeCopies, type Storing } from './store-copies.ts'
-import type { BackupLocation } from './store.ts'
+import type { BackupLocation } from './destinations.ts'
 
 interface Keeping extends Omit<Storing, 'facts' | 'encrypt'> {
   /** The member that the snapshot came from. */

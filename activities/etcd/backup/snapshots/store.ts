@@ -1,7 +1,5 @@
-import { isNoHost, type StoreDestination } from '../../../../dsl/inventory/backup-settings.ts'
-import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../../engine/action/action.ts'
-import { hostsOf, storingHosts } from '../../access/client/pool.ts'
+import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
+import type { BackupLocation } from './destinations.ts'
 import { tryParseJson } from '../../../common/as-json.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../../common/failure.ts'
 import { collect, inOrder } from '../../../common/in-order.ts'
@@ -21,13 +19,6 @@ import { digestFunction } from '../../../host/files/shell-functions.ts'
 import { askScript } from '../../access/host/ask.ts'
 import { whyOf } from '../../../engine/action/record.ts'
 
-/** A directory that may hold backups of a cluster. */
-export interface BackupLocation {
-  /** A host, or `@NAME` for a bucket. */
-  readonly host: string
-  readonly directory: string
-}
-
 /** A backup, identified by its manifest. */
 export interface Backup {
   readonly host: string
@@ -35,6 +26,8 @@ export interface Backup {
   readonly manifest: BackupManifest
   /** True if a file of the expected size exists next to the manifest. */
   readonly present: boolean
+  /** Why the last check found this copy damaged. */
+  readonly damage?: string
 }
 
 export interface Backups {
@@ -45,54 +38,6 @@ export interface Backups {
   readonly unknown: readonly string[]
   /** The hosts and buckets with a directory that could not be read. */
   readonly silent: readonly string[]
-}
-
-/** Returns the backup directory on a member's own host, which is used when the inventory specifies no destination. */
-export function ownDirectory(host: Pick<RemoteHost, 'workDir'>): string {
-  return `${host.workDir}/backups`
-}
-
-/**
- * Returns a destination's directory on the destination's host. If the destination has no host, returns the directory on
- * each of `hosts`.
- */
-export function directoriesOf(
-  { host, directory }: StoreDestination,
-  hosts: readonly string[],
-): readonly BackupLocation[] {
-  return (host === undefined ? hosts : [host]).map((each) => ({ host: each, directory }))
-}
-
-/** Returns the destinations that backups are written to. */
-export const writableDestinations = ({ backup }: Pick<Cluster, 'backup'>): readonly StoreDestination[] =>
-  (backup?.places ?? []).filter(({ readOnly }) => !readOnly)
-
-export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'members' | 'managed'>): string[] {
-  if (cluster.managed && !cluster.backup)
-    return [
-      `${cluster.name} has no \`backup\` section in the inventory, so its backups stay unencrypted on ${cluster.managed.workHost} and are never pruned.`,
-    ]
-  const members = Object.values(cluster.members)
-  if (
-    writableDestinations(cluster).some(
-      ({ host = cluster.managed?.workHost }) => host !== undefined && !members.includes(host),
-    )
-  )
-    return []
-  return [
-    `${cluster.name} has no backup destination outside its own members, so its backups could be lost together with the cluster. Add another host or a bucket under backup.places in the inventory.`,
-  ]
-}
-
-/** Returns every directory that can hold backups of a cluster. */
-export function backupLocations(
-  cluster: Cluster,
-  context: Pick<ActionContext, 'host'>,
-): readonly BackupLocation[] {
-  const hosts = storingHosts(cluster, hostsOf(cluster))
-  const own = hosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
-  const all = [...(cluster.backup?.places ?? []).flatMap((place) => directoriesOf(place, hosts)), ...own]
-  return [...new Map(all.map((place) => [`${place.host}:${place.directory}`, place])).values()]
 }
 
 /** Reads the manifests of a cluster's backups. Hosts that cannot be read are reported in `unknown`. */

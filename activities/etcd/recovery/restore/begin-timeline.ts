@@ -3,7 +3,7 @@ import { ActionError } from '../../../common/failure.ts'
 import { waitForAll } from '../../../common/on-every-host.ts'
 import { defineAction } from '../../../engine/action/action.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
-import { ownDirectory } from '../../backup/snapshots/store.ts'
+import { ownDirectory } from '../../backup/snapshots/destinations.ts'
 import {
   clusterIdOf,
   type TimelineRecord,

@@ -4,7 +4,8 @@ import { no, yes } from '../../../common/answer.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { waitForAll } from '../../../common/on-every-host.ts'
 import { defineAction, type Precondition } from '../../../engine/action/action.ts'
-import { backupLocations, findBackups } from '../../backup/snapshots/store.ts'
+import { findBackups } from '../../backup/snapshots/store.ts'
+import { backupLocations } from '../../backup/snapshots/destinations.ts'
 import { stopMember } from '../../operations/service/actions.ts'
 import {
   jobStorable,

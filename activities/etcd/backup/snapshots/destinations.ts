@@ -1,0 +1,60 @@
+import type { StoreDestination } from '../../../../dsl/inventory/backup-settings.ts'
+import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
+import type { ActionContext } from '../../../engine/action/action.ts'
+import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
+import { hostsOf, storingHosts } from '../../access/client/pool.ts'
+
+/** A directory that may hold backups of a cluster. */
+export interface BackupLocation {
+  /** A host, or `@NAME` for a bucket. */
+  readonly host: string
+  readonly directory: string
+}
+
+/** Returns the backup directory on a member's own host, which is used when the inventory specifies no destination. */
+export function ownDirectory(host: Pick<RemoteHost, 'workDir'>): string {
+  return `${host.workDir}/backups`
+}
+
+/**
+ * Returns a destination's directory on the destination's host. If the destination has no host, returns the directory on
+ * each of `hosts`.
+ */
+export function directoriesOf(
+  { host, directory }: StoreDestination,
+  hosts: readonly string[],
+): readonly BackupLocation[] {
+  return (host === undefined ? hosts : [host]).map((each) => ({ host: each, directory }))
+}
+
+/** Returns the destinations that backups are written to. */
+export const writableDestinations = ({ backup }: Pick<Cluster, 'backup'>): readonly StoreDestination[] =>
+  (backup?.places ?? []).filter(({ readOnly }) => !readOnly)
+
+export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'members' | 'managed'>): string[] {
+  if (cluster.managed && !cluster.backup)
+    return [
+      `${cluster.name} has no \`backup\` section in the inventory, so its backups stay unencrypted on ${cluster.managed.workHost} and are never pruned.`,
+    ]
+  const members = Object.values(cluster.members)
+  if (
+    writableDestinations(cluster).some(
+      ({ host = cluster.managed?.workHost }) => host !== undefined && !members.includes(host),
+    )
+  )
+    return []
+  return [
+    `${cluster.name} has no backup destination outside its own members, so its backups could be lost together with the cluster. Add another host or a bucket under backup.places in the inventory.`,
+  ]
+}
+
+/** Returns every directory that can hold backups of a cluster. */
+export function backupLocations(
+  cluster: Cluster,
+  context: Pick<ActionContext, 'host'>,
+): readonly BackupLocation[] {
+  const hosts = storingHosts(cluster, hostsOf(cluster))
+  const own = hosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
+  const all = [...(cluster.backup?.places ?? []).flatMap((place) => directoriesOf(place, hosts)), ...own]
+  return [...new Map(all.map((place) => [`${place.host}:${place.directory}`, place])).values()]
+}
