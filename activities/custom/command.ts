@@ -3,6 +3,7 @@ import type { Json } from '../../dsl/util/json.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
+import { endOfStdout } from '../host/ssh/cut-output.ts'
 import { JobFailed } from '../host/ssh/job.ts'
 import type { RemoteCommand, Exited } from '../host/ssh/remote-host.ts'
 import { killedBySigpipe, stopAdvice } from './script-command.ts'
@@ -19,6 +20,8 @@ export interface CustomCommand {
   readonly stopsEarly?: true | undefined
   /** Parses the output. Throws `WrongResult`. */
   readonly read: (output: string) => Json
+  /** Returns the result for an output that is too long to parse, given its end. Without this, such an output is an error. */
+  readonly readEnd?: ((end: string) => Json) | undefined
 }
 
 interface Result {
@@ -43,7 +46,9 @@ export async function runIfCheckPasses(
 }
 
 const look = ({ host, command }: CustomCommand, context: ActionContext): Promise<Exited> =>
-  context.host(host).exec({ ...command, reads: true, privileged: true, timeoutMs: context.timeoutMs })
+  context
+    .host(host)
+    .exec({ ...command, reads: true, privileged: true, keepsEnd: true, timeoutMs: context.timeoutMs })
 
 /** Runs a command only once, even if the connection or the worker fails partway through. */
 export async function runChanging(asked: CustomCommand, context: ActionContext): Promise<Result> {
@@ -53,7 +58,7 @@ export async function runChanging(asked: CustomCommand, context: ActionContext):
   const redactor = secrets.including(command.received)
   const job = context.host(asked.host).job(jobKey(context), limited, { signal })
   const ended = await job.catch((error: unknown) => {
-    if (error instanceof JobFailed) return { ...error.printed, code: error.code }
+    if (error instanceof JobFailed) return error.printed
     throw withoutSecrets(error, redactor)
   })
   if (ended.code === timedOut)
@@ -80,28 +85,26 @@ export const resultOf = (asked: CustomCommand, ended: Exited): Promise<Result> =
   withRedaction(async () => judgeEnd(asked, ended), secrets.including(asked.command.received))
 
 function judgeEnd(asked: CustomCommand, ended: Exited): Result {
-  const { host, exitCodes, read, stopsEarly } = asked
-  const { code, stdout } = ended
+  const { host, exitCodes, stopsEarly } = asked
+  const { code } = ended
   const meaning = exitCodes[String(code)] ?? (code === 0 ? 'done' : 'failed')
-  if (meaning === 'done') return { exitCode: code, returned: returnedBy(host, read, stdout) }
+  if (meaning === 'done') return { exitCode: code, returned: returnedBy(asked, ended) }
   const message = `The command on ${host} exited with code ${code}.${saidBy(ended)}`
   throw meaning === 'refused'
     ? new RefusedError(message, { precondition: 'other-side-agrees' })
     : new ActionError(stopsEarly ? `${message.trimEnd()}\n${stopAdvice(code)}` : message)
 }
 
-const saidBy = ({ stdout, stderr }: Exited): string => {
-  const said = redactedEnd(stderr.trim() || stdout, 2000)
+const saidBy = (ended: Exited): string => {
+  const said = redactedEnd(ended.stderr.trim() || endOfStdout(ended), 2000)
   return said === '' ? '' : ` Output: ${said}`
 }
 
-/** The host truncates command output at this many bytes. */
-const longestOutput = 1_048_576
-
-function returnedBy(host: string, read: CustomCommand['read'], stdout: string): Json {
+function returnedBy({ host, read, readEnd }: CustomCommand, ended: Exited): Json {
   return parseResult(`The command on ${host} finished, but its output is invalid`, () => {
-    if (Buffer.byteLength(stdout) >= longestOutput) throw new WrongResult('it is larger than 1 MiB')
-    return read(stdout)
+    if (ended.cutStdout === undefined) return read(ended.stdout)
+    if (readEnd) return readEnd(ended.cutStdout)
+    throw new WrongResult('it is larger than 1 MiB')
   })
 }
 

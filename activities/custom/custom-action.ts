@@ -114,6 +114,7 @@ async function commandFrom(
     stopsEarly: commandLine.stopsEarly,
     command: { ...command, received: known },
     read: (output) => (hasOutputs(spec) ? conformed(parsedJson(output), spec.output) : {}),
+    readEnd: hasOutputs(spec) ? undefined : () => ({}),
   }
 }
 

@@ -124,7 +124,10 @@ async function changeFile(
   command: RemoteCommand,
   stopsEarly?: true,
 ): Promise<z.output<typeof output>> {
-  await runChanging({ host, command, stopsEarly, exitCodes: {}, read: () => null }, context)
+  await runChanging(
+    { host, command, stopsEarly, exitCodes: {}, read: () => null, readEnd: () => null },
+    context,
+  )
   await forgetJob(context.host(host), jobKey(context))
   return { changed: true }
 }

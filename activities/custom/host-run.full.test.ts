@@ -151,3 +151,13 @@ test('a change is skipped if its effect is already there', async () => {
   await expect(prepared('seq 1000000 | sed 1q')).rejects.toThrow(/code 141[^]*set \+o pipefail/)
   expect(existsSync(file)).toBe(false)
 })
+
+test('a change that prints over 1 MiB succeeds with its text marked as cut, but is never parsed', async () => {
+  const run = 'seq 1 300000'
+  expect(await change({ run })).toEqual({
+    exitCode: 0,
+    returned: expect.stringMatching(/^\[output cut: over 1 MiB[^]{1,2100}\n300000$/),
+  })
+  await expect(change({ run, returns: 'lines' })).rejects.toThrow('larger than 1 MiB')
+  await expect(change({ run: `${run}; exit 3` })).rejects.toThrow(/code 3\. Output: [^]*300000/)
+})

@@ -1,7 +1,8 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
-import { runChanging, runIfCheckPasses, runReading } from './command.ts'
-import { commandInput, disruptInput, prepareCommand } from './command-input.ts'
+import { secrets } from '../common/redact/secrets.ts'
+import { type CustomCommand, runChanging, runIfCheckPasses, runReading } from './command.ts'
+import { type CommandInput, commandInput, disruptInput, prepareCommand } from './command-input.ts'
 import { commandSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
 
 const output = z.strictObject({
@@ -19,6 +20,15 @@ const changeInput = z.strictObject({
 })
 type ChangeInput = z.output<typeof changeInput>
 
+/** A change that prints a lot has still been made, so its text is marked as cut, and the step succeeds. */
+async function prepareChange(asked: CommandInput, context: ActionContext): Promise<CustomCommand> {
+  const prepared = await prepareCommand(asked, context)
+  const redactor = secrets.including(prepared.command.received)
+  const readEnd = (end: string): string =>
+    `[output cut: over 1 MiB, only its end follows]\n${redactor.text(end, true).slice(-2000).trimEnd()}`
+  return asked.returns === 'text' ? { ...prepared, readEnd } : prepared
+}
+
 const changing = {
   output,
   typedByStep: true,
@@ -28,9 +38,9 @@ const changing = {
   probe: async ({ unless: run, ...asked }: ChangeInput, context: ActionContext) =>
     run === undefined
       ? undefined
-      : runIfCheckPasses(await prepareCommand({ ...asked, run }, context), context),
+      : runIfCheckPasses(await prepareChange({ ...asked, run }, context), context),
   run: async (asked: ChangeInput, context: ActionContext) =>
-    runChanging(await prepareCommand(asked, context), context),
+    runChanging(await prepareChange(asked, context), context),
 } as const
 
 export const hostRunRead = defineAction({

@@ -4,6 +4,7 @@ import { authorize, revoke } from './copy-key.ts'
 import type { CopyPlan } from './copy-plan.ts'
 import { receiveArgv, sendInput } from './copy-script.ts'
 import { type CopyRoute, type SentRanges, sendingKey, type Transfer } from './copy-transfer.ts'
+import { endOfStdout } from '../ssh/cut-output.ts'
 import { attachToJob, JobFailed } from '../ssh/job.ts'
 import { newKeyPair } from '../ssh/key-pair.ts'
 import { knownHostName, knownKeys } from '../ssh/known-hosts.ts'
@@ -44,8 +45,8 @@ export async function sendDirectly(
   }
   const { signal } = transfer
   try {
-    const { stdout } = await from.job(sendingKey(transfer, token), { argv, stdin }, { onOutput, signal })
-    return { bytes: sentSoFar(stdout), route: direct }
+    const sent = await from.job(sendingKey(transfer, token), { argv, stdin }, { onOutput, signal })
+    return { bytes: sentSoFar(endOfStdout(sent)), route: direct }
   } catch (error) {
     if (error instanceof JobFailed && error.code === impossible) return error.said
     if (signal?.aborted !== true && mayResume(error))
@@ -85,7 +86,7 @@ export async function adoptSending(transfer: Transfer): Promise<number> {
   if (token === undefined || token === '') return 0
   const sending = owner === key ? await attachToJob(from, sendingKey(transfer, token), { signal }) : undefined
   await revoke(transfer)
-  return sentSoFar(sending?.stdout ?? '')
+  return sending ? sentSoFar(endOfStdout(sending)) : 0
 }
 
 interface LoginOnDestination {

@@ -316,7 +316,7 @@ async function runListing(
   given: SshRunOptions,
 ): Promise<string> {
   const argv = host.privilegedArgv(script)
-  const options = { ...given, repeatable: true, keepBytes: 64 * 1024 * 1024 }
+  const options = { ...given, repeatable: true }
   for (let tries = 1; ; tries++) {
     try {
       const ran = await host.run(argv, options)

@@ -37,6 +37,7 @@ put)
 esac
 [ -d "$dir" ] || exit 0
 cd "$dir" 2>/dev/null || { [ ! -d "$dir" ]; exit; }
+[ -r . ] || [ ! -d "$dir" ] || { echo "$dir cannot be listed" >&2; exit 1; }
 for file in "$subject".*; do
   [ -f "$file" ] || continue
   # `date -r FILE` is in GNU coreutils, busybox, FreeBSD and macOS. It fails if the lease was just removed.

@@ -2,7 +2,7 @@
 # Defines functions that inspect the entries of a data directory. They use only shell builtins.
 #
 #   is_data ENTRY          succeeds if the entry exists and is neither `lost+found` nor Quorate's own
-#   holds_data DIR         succeeds if any entry is data; overwrites $held
+#   holds_data DIR         succeeds if any entry is data, or DIR cannot be listed; overwrites $held
 #   find_kept DIR SUFFIX   sets $kept_dir to the existing copy with that suffix; fails if there is none
 
 is_data() {
@@ -10,6 +10,7 @@ is_data() {
   [ -e "$1" ] || [ -L "$1" ]
 }
 holds_data() {
+  [ ! -d "$1" ] || { [ -r "$1" ] && [ -x "$1" ]; } || return 0
   for held in "$1"/* "$1"/.*; do ! is_data "$held" || return 0; done
   return 1
 }

@@ -6,6 +6,7 @@ import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError } from '../../common/failure.ts'
 import type { Route } from './race.ts'
 import { AfterMark } from './after-mark.ts'
+import { longestStdout, OutputTooLong, tailBytes, withCutStdout } from './cut-output.ts'
 import { loginCommandLine, type LoginShell, shellByAnswer, shellQuestion } from './login-shell.ts'
 import { type SshChannel, ChannelRefused, ConnectionLost, type Login } from './login.ts'
 import { type Dialled, relayArgv, relayOn } from './relay.ts'
@@ -29,9 +30,9 @@ export interface SshRunOptions {
   readonly onStop?: 'kill' | 'leave'
   /** The command can safely run twice and does not need `onStdout`, so it can use an open shell. */
   readonly repeatable?: boolean
-  /** How many trailing bytes of each output stream `SshResult` retains. Default 1 MiB. */
-  readonly keepBytes?: number
-  /** Receives the whole output. If it throws, the command is stopped with that error. */
+  /** See `RemoteCommand`. */
+  readonly keepsEnd?: true | undefined
+  /** Receives the whole output, and implies `keepsEnd`. If it throws, the command is stopped with that error. */
   readonly onStdout?: (chunk: Buffer) => void
 }
 
@@ -41,7 +42,6 @@ export interface SshResult extends Exited {
   readonly lost?: { readonly stdout: number; readonly stderr: number }
 }
 
-const keptBytes = 1024 * 1024
 /**
  * Maximum concurrent sessions, not counting those of `Shells`. OpenSSH allows 10 sessions per login (MaxSessions) and
  * frees a session only some time after its channel closes.
@@ -82,7 +82,10 @@ export class Connection {
     return this.#first.open
   }
 
-  /** Runs a command and waits for it to finish. Throws `ConnectionLost`, `CommandTimeout` or the signal's reason. */
+  /**
+   * Runs a command and waits for it to finish. Throws `ConnectionLost`, `CommandTimeout`, `OutputTooLong` or the
+   * signal's reason.
+   */
   async run(argv: readonly string[], options: SshRunOptions = {}): Promise<SshResult> {
     const needs = await this.#needsOf(argv)
     const ran = options.repeatable === true && (await this.#runInShell(argv, options))
@@ -276,8 +279,9 @@ export class Connection {
 
   #finish(channel: SshChannel, options: SshRunOptions, rights: readonly string[] = []): Promise<SshResult> {
     const marks = { stdout: new AfterMark(), stderr: new AfterMark() }
-    const stdout = new Tail(options.keepBytes ?? keptBytes)
-    const stderr = new Tail(options.keepBytes ?? keptBytes)
+    const keepsEnd = options.keepsEnd ?? options.onStdout !== undefined
+    const stdout = new Tail(keepsEnd ? tailBytes : longestStdout)
+    const stderr = new Tail(tailBytes)
     return new Promise((resolve, reject) => {
       let stopped = false
       const stop = (error: unknown): void => {
@@ -292,17 +296,19 @@ export class Connection {
       // after the output has been read.
       channel.on('close', (status?: number | null, signal?: string) => {
         cancel()
+        if (stopped) return
         const code = status === undefined ? undefined : (status ?? signalCode(signal))
         if (code === undefined) reject(new ConnectionLost(this.#first.lastError, true))
         else if (marks.stdout.processGroup === undefined)
           reject(this.#loginError(`exited with code ${code}`, marks.stdout.unmarked + marks.stderr.unmarked))
-        else resolve({ code, stdout: stdout.text(), stderr: stderr.text(), ...lostOf(stdout, stderr) })
+        else resolve(resultOf(this.host.name, code, stdout, stderr))
       })
       channel.on('data', (received: Buffer) => {
         const chunk = marks.stdout.rest(received)
         if (stopped || chunk.length === 0) return
         stdout.push(chunk)
         try {
+          if (!keepsEnd && stdout.lostBytes > 0) throw new OutputTooLong(this.host.name)
           options.onStdout?.(chunk)
         } catch (error) {
           // An exception that escapes a stream handler would crash the process.
@@ -326,9 +332,13 @@ function connectFailure(error: unknown): string | undefined {
   return /denied|permitted/i.test(why) ? undefined : why.slice(0, 200)
 }
 
-function lostOf(stdout: Tail, stderr: Tail): Pick<SshResult, 'lost'> {
+function resultOf(host: string, code: number, stdout: Tail, stderr: Tail): SshResult {
   const lost = { stdout: stdout.lostBytes, stderr: stderr.lostBytes }
-  return lost.stdout + lost.stderr > 0 ? { lost } : {}
+  const exited =
+    lost.stdout > 0
+      ? withCutStdout(host, code, stdout.text(), stderr.text())
+      : { code, stdout: stdout.text(), stderr: stderr.text() }
+  return lost.stdout + lost.stderr > 0 ? Object.assign(exited, { lost }) : exited
 }
 
 /** Calls `stop` once, after the timeout or when the signal aborts. Returns a function that cancels the call. */

@@ -9,6 +9,7 @@ import { proxyTo } from '../../../test/support/link-proxy.ts'
 import { hostNamed } from '../../common/look-up.ts'
 import {
   type CommandObserver,
+  type CommandOutcome,
   createHosts,
   type Hosts,
   type HostScope,
@@ -66,12 +67,41 @@ test('a command killed by signal N has the exit code 128 + N', async () => {
   ).toBe(128 + 15)
 })
 
-test('the last MiB of a long output is kept', async () => {
-  const { stdout } = await open()
-    .host('a')
-    .exec({ argv: ['sh', '-c', 'seq 1 1000000; echo last'] })
-  expect(Buffer.byteLength(stdout)).toBe(1024 * 1024)
-  expect(stdout.endsWith('1000000\nlast\n')).toBe(true)
+describe.each([
+  ['a session', {}],
+  ['an open shell', { reads: true }],
+] as const)('a long output in %s', (_name, flags) => {
+  const argv = ['sh', '-c', 'seq 1 1000000; echo last']
+
+  test('is whole, and the observer gets its last MiB', async () => {
+    const seen: CommandOutcome[] = []
+    const host = open().host('a', { onCommand: async () => async (outcome) => void seen.push(outcome) })
+    const { stdout } = await host.exec({ argv, ...flags })
+    expect([stdout.length, stdout.slice(0, 4), stdout.slice(-5)]).toEqual([6_888_901, '1\n2\n', 'last\n'])
+    expect([seen[0]?.stdout.length, seen[0]?.lost?.stdout]).toEqual([2 ** 20, 6_888_901 - 2 ** 20])
+  })
+
+  test('is whole at 64 MiB, and beyond that an error that ends the command', async () => {
+    const host = open().host('a')
+    const most = await host.exec({ argv: ['head', '-c', String(64 * 2 ** 20), '/dev/zero'], ...flags })
+    expect(most.stdout.length).toBe(64 * 2 ** 20)
+    const endless = ['sh', '-c', 'echo $$ >"$1/endless"; trap "" PIPE; yes; sleep 60', 'sh', host.workDir]
+    await host.exec({ argv: ['mkdir', '-p', host.workDir] })
+    expect(await failure(host.exec({ argv: endless, ...flags }))).toMatchObject({
+      name: 'ActionError',
+      message: expect.stringContaining('on a printed more than 64 MiB'),
+    })
+    const gone = 'while grep -qs "^State:.[^Z]" "/proc/$(cat "$1/endless")/status"; do sleep 0.1; done'
+    await host.exec({ argv: ['sh', '-c', gone, 'sh', host.workDir], timeoutMs: 10_000 })
+  })
+
+  test('of which only the end is kept cannot be read as stdout', async () => {
+    const exited = await open()
+      .host('a')
+      .exec({ argv, keepsEnd: true, ...flags })
+    expect([exited.cutStdout?.length, exited.cutStdout?.slice(-5)]).toEqual([2 ** 20, 'last\n'])
+    expect(() => exited.stdout).toThrow('only the end of that was kept')
+  })
 })
 
 test('commands wait when a host allows no more sessions', async () => {
@@ -165,12 +195,6 @@ describe('a command that only reads', () => {
       reading(host, ['sh', '-c', 'sleep 0.05; echo $1', 'sh', `${i}`]),
     )
     expect((await Promise.all(all)).map(({ stdout }) => stdout)).toEqual(all.map((_, i) => `${i}\n`))
-  })
-
-  test('keeps the last MiB of a long output', async () => {
-    const { stdout } = await reading(open().host('a'), ['sh', '-c', 'seq 1 1000000; echo last'])
-    expect(Buffer.byteLength(stdout)).toBe(1024 * 1024)
-    expect(stdout.endsWith('1000000\nlast\n')).toBe(true)
   })
 
   test('is killed after its timeout, and the next one has another shell', async () => {

@@ -6,6 +6,7 @@ import type { OwnHost } from './own-host.ts'
 import { AfterMark } from './after-mark.ts'
 import { Tail } from './tail.ts'
 import { CommandTimeout, type SshResult, type SshRunOptions, type Connection } from './connection.ts'
+import { endOfStdout, OutputTooLong, tailBytes } from './cut-output.ts'
 import { JobFailed, JobStorageError, runJob, whyFull } from './job.ts'
 import { type SshChannel, ConnectionLost, type ConnectSettings } from './login.ts'
 import { ownHost, type RecentFailures } from './own-host.ts'
@@ -51,6 +52,7 @@ export interface CommandSent {
   readonly received?: RemoteCommand['received'] | undefined
 }
 
+/** Has the last MiB of each output stream. */
 export interface CommandOutcome extends Pick<SshResult, 'stdout' | 'stderr' | 'lost'> {
   /** The duration in milliseconds. */
   readonly ms: number
@@ -115,14 +117,21 @@ export class SshHost implements RemoteHost {
   }
 
   exec(command: RemoteCommand): Promise<Exited> {
-    const { stdin = '', reads, prints, received, onStdout } = command
+    const { stdin = '', reads, prints, received, keepsEnd, onStdout } = command
     const repeatable = reads ?? command.repeatable ?? false
     const least = this.host.timeouts?.sshCommand ?? 0
     const timeoutMs = Math.max(command.timeoutMs ?? timeoutsOf(this.host).sshCommand, least)
     const argv = command.privileged === true ? this.privilegedArgv(command.argv) : command.argv
     const { signal } = this.#scope
     return this.#observed({ kind: 'exec', host: this.name, argv, reads, prints, received }, () =>
-      this.runWithRetry(argv, { stdin, timeoutMs, signal, repeatable, ...(onStdout && { onStdout }) }),
+      this.runWithRetry(argv, {
+        stdin,
+        timeoutMs,
+        signal,
+        repeatable,
+        keepsEnd,
+        ...(onStdout && { onStdout }),
+      }),
     )
   }
 
@@ -327,7 +336,7 @@ export class SshHost implements RemoteHost {
       await onOutcome?.({ ms: took(), ...failedOutcome(cause) })
       throw cause
     }
-    await onOutcome?.({ ms: took(), ...ran })
+    await onOutcome?.({ ms: took(), ...exitedOutcome(ran) })
     return ran
   }
 }
@@ -356,11 +365,22 @@ export async function retryOnDisconnect<Result>(
 
 const maxTries = 4
 
+function exitedOutcome(ran: SshResult): Omit<CommandOutcome, 'ms'> {
+  const { code, stderr, lost } = ran
+  const stdout = endOfStdout(ran)
+  const excess = ran.cutStdout === undefined ? Buffer.byteLength(stdout) - tailBytes : 0
+  if (excess <= 0) return { code, stdout, stderr, ...(lost && { lost }) }
+  const end = Buffer.from(stdout).toString('utf8', excess)
+  return { code, stdout: end, stderr, lost: { stdout: excess, stderr: lost?.stderr ?? 0 } }
+}
+
 function failedOutcome(cause: unknown): Omit<CommandOutcome, 'ms'> {
   const error = messageOf(cause)
-  if (cause instanceof JobFailed) return { ...cause.printed, code: cause.code, error }
+  if (cause instanceof JobFailed) return { ...exitedOutcome(cause.printed), error }
   const notSent = cause instanceof ConnectionLost && !cause.sent
-  const notRun = notSent || (cause instanceof ActionError && !(cause.cause instanceof CommandTimeout))
+  const killed =
+    cause instanceof OutputTooLong || (cause instanceof Error && cause.cause instanceof CommandTimeout)
+  const notRun = notSent || (cause instanceof ActionError && !killed)
   const refused = cause instanceof InputError || cause instanceof RefusedError
   return { stdout: '', stderr: '', error, ...(notRun || refused ? {} : { unknown: true }) }
 }

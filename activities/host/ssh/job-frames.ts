@@ -8,6 +8,8 @@ export type JobFrame =
   | { readonly kind: 'err'; readonly text: string }
   | { readonly kind: 'code'; readonly code: number }
   | { readonly kind: 'lost' }
+  /** The last `out` is only the end of the job's stdout. */
+  | { readonly kind: 'cut' }
   /** The job to attach to does not exist. */
   | { readonly kind: 'none' }
   | { readonly kind: 'end' }
@@ -66,6 +68,7 @@ function parseFrame(words: readonly string[], body: string): JobFrame {
       return { kind, text: body }
     case 'code':
       return { kind, code: Number(number) }
+    case 'cut':
     case 'lost':
     case 'none':
     case 'end':

@@ -53,7 +53,7 @@ show() {
 }
 bound() {
   [ -f "$1" ] && [ $(($(wc -c <"$1"))) -gt 4194304 ] || return 0
-  tail -c 1048576 "$1" >"$view" && cat "$view" >"$1"
+  tail -c 1048576 "$1" >"$view" && true >"$1.cut" && cat "$view" >"$1"
 }
 progress() {
   [ -f "$dir/out" ] || return 0
@@ -115,6 +115,7 @@ code=
 [ ! -e "$dir/code" ] || read -r code _ <"$dir/code"
 case $code in '' | *[!0-9]*) echo lost ;; *) echo "code $code" ;; esac
 show out "$dir/out" 1048576
+[ "$size" -lt 1048576 ] && [ ! -e "$dir/out.cut" ] || echo cut
 show err "$dir/err" 1048576
 [ ! -e "$view" ] || rm -f "$view"
 echo end

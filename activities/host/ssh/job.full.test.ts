@@ -231,7 +231,9 @@ test('onOutput gets the output so far while the job runs', async () => {
 
 test('long output is truncated on the disk, and its end is kept', async () => {
   const chatty = 'i=0; while [ $i -lt 12 ]; do seq 1 200000; sleep 0.2; i=$((i + 1)); done; echo last'
-  const { stdout } = await host().job('chatty', { argv: ['sh', '-c', chatty] })
+  const exited = await host().job('chatty', { argv: ['sh', '-c', chatty] })
+  expect(() => exited.stdout).toThrow('only the end of that was kept')
+  const stdout = exited.cutStdout ?? ''
   expect(stdout.endsWith('200000\nlast\n')).toBe(true)
   expect(Buffer.byteLength(stdout)).toBeLessThanOrEqual(1024 * 1024)
   expect(statSync(ofJob('chatty', '1/out')).size).toBeLessThan(12_000_000)

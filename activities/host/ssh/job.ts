@@ -4,6 +4,7 @@ import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { SshRunOptions, SshResult } from './connection.ts'
+import { endOfStdout, withCutStdout } from './cut-output.ts'
 import { type JobFrame, JobFrames } from './job-frames.ts'
 import { markReported, runnerScript, waiterScript } from './job-script.ts'
 import { ConnectionLost } from './login.ts'
@@ -44,32 +45,33 @@ export class JobFailed extends ActionError {
   /** The tail of the command's stderr, or of its stdout if stderr is empty. */
   readonly said: string
   /** The command's stdout and stderr, in the same form as for a successful job. */
-  readonly printed: Pick<Exited, 'stdout' | 'stderr'>
+  readonly printed: Exited
 
-  constructor(message: string, end: Pick<JobEnd, 'code' | 'stdout' | 'stderr'>, said: string) {
+  constructor(message: string, printed: Exited, said: string) {
     super(message)
-    this.code = end.code
+    this.code = printed.code
     this.said = said
-    this.printed = { stdout: end.stdout, stderr: end.stderr }
+    this.printed = printed
   }
 }
 
 /** Starts a job or attaches to it, and waits for it to finish. See `RemoteHost.job`. */
 export async function runJob(host: JobHost, request: JobRequest, options: JobOptions): Promise<Exited> {
   const end = await watchToEnd(host, request, options)
-  if (end.kind === 'ended' && end.code === 0) return exited(end)
+  const { exited } = end
+  if (end.kind === 'ended' && exited.code === 0) return exited
   const dir = `${jobPath(host, request.key)}${end.apart ? `@${host.name}` : ''}/${end.n}`
   await markFailure(host, request, dir)
   if (end.kind === 'lost') {
     throw new UnknownOutcomeError(
       `The job on ${host.name} disappeared without an exit code: its process was killed or the host restarted. ` +
-        `Check what it did (its output is in ${dir}), then retry.${tailOf(end.stderr)}`,
+        `Check what it did (its output is in ${dir}), then retry.${tailOf(exited.stderr)}`,
     )
   }
-  const said = redactedEnd(end.stderr.trim() || end.stdout, 2000)
+  const said = redactedEnd(exited.stderr.trim() || endOfStdout(exited), 2000)
   throw new JobFailed(
-    `${said === '' ? '' : `${said.replace(/(?<![.!?])$/, '.')}${whyFull(said)}${whyNoSudo(said)} `}The job on ${host.name} exited with code ${end.code}; its output is in ${dir}.`,
-    end,
+    `${said === '' ? '' : `${said.replace(/(?<![.!?])$/, '.')}${whyFull(said)}${whyNoSudo(said)} `}The job on ${host.name} exited with code ${exited.code}; its output is in ${dir}.`,
+    exited,
     said,
   )
 }
@@ -85,7 +87,7 @@ export async function attachToJob(
 ): Promise<Exited | undefined> {
   const request: JobRequest = { key, argv: [], repeated: true, reconnectMs: 60_000 }
   const end = await watchToEnd(host, request, options)
-  return end.kind === 'ended' ? exited(end) : undefined
+  return end.kind === 'ended' ? end.exited : undefined
 }
 
 /**
@@ -103,13 +105,12 @@ export const jobsDirectory = ({ workDir }: Pick<JobHost, 'workDir'>): string => 
 export const jobPath = (host: Pick<JobHost, 'workDir'>, key: string): string =>
   `${jobsDirectory(host)}/${jobDirectory(key)}`
 
-interface JobEnd extends Exited {
+interface JobEnd {
+  readonly exited: Exited
   readonly kind: 'ended' | 'lost' | 'none'
   readonly n: number
   readonly apart?: true | undefined
 }
-
-const exited = ({ code, stdout, stderr }: JobEnd): Exited => ({ code, stdout, stderr })
 
 /**
  * Returns advice if a command's output indicates a full disk, otherwise "". dash's `printf` reports a full disk as an
@@ -189,7 +190,7 @@ async function watchOnce(
       onStop: 'leave',
       signal: options.signal,
     })
-    const end = state.end()
+    const end = state.end(host.name)
     const notKept = ran.code === cannotKeep || ran.code === claimFailed
     if (end !== undefined || (state.attached && !notKept) || ran.code === stdinIncomplete) return end
     const message = `Could not start the job on ${host.name}: ${startFailure(host, ran)}`
@@ -241,6 +242,7 @@ class JobState {
   #ended: Extract<JobFrame, { kind: 'code' } | { kind: 'lost' }> | undefined
   #none = false
   #complete = false
+  #cut = false
   #stdout = ''
   #stderr = ''
   readonly #options: JobOptions
@@ -256,20 +258,20 @@ class JobState {
   take(frame: JobFrame): void {
     if (frame.kind === 'attached') this.#attached = frame
     else if (frame.kind === 'end') this.#complete = true
+    else if (frame.kind === 'cut') this.#cut = true
     else if (frame.kind === 'none') this.#none = true
     else if (frame.kind === 'out') this.#output(frame.text)
     else if (frame.kind === 'err') this.#stderr = frame.text
     else this.#ended = frame
   }
 
-  end(): JobEnd | undefined {
+  end(host: string): JobEnd | undefined {
     if (this.#none) return noJob
     const [attached, ended] = [this.#attached, this.#ended]
     if (attached === undefined || ended === undefined || !this.#complete) return undefined
-    const output = { n: attached.n, apart: attached.apart, stdout: this.#stdout, stderr: this.#stderr }
-    return ended.kind === 'lost'
-      ? { kind: 'lost', ...output, code: -1 }
-      : { kind: 'ended', ...output, code: ended.code }
+    const [code, stdout, stderr] = [ended.kind === 'lost' ? -1 : ended.code, this.#stdout, this.#stderr]
+    const exited = this.#cut ? withCutStdout(host, code, stdout, stderr) : { code, stdout, stderr }
+    return { kind: ended.kind === 'lost' ? 'lost' : 'ended', n: attached.n, apart: attached.apart, exited }
   }
 
   #output(text: string): void {
@@ -278,7 +280,7 @@ class JobState {
   }
 }
 
-const noJob: JobEnd = { kind: 'none', n: 0, code: -1, stdout: '', stderr: '' }
+const noJob: JobEnd = { kind: 'none', n: 0, exited: { code: -1, stdout: '', stderr: '' } }
 
 /**
  * Marks a failure as reported, so that the next call runs the job again. If the marker cannot be written, the next call

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import type { SshChannel } from './login.ts'
 import { AfterMark } from './after-mark.ts'
+import { tailBytes } from './cut-output.ts'
 import { shellCommand } from './quote.ts'
 import type { Exited } from './remote-host.ts'
+import { Tail } from './tail.ts'
 
 /** A shell on a host that reads commands from its stdin and runs them one after another. */
 export class OpenShell {
@@ -32,7 +34,7 @@ export class OpenShell {
     this.#running?.take(stream, rest)
   }
 
-  /** Runs a command. Returns undefined if the shell exits first or the output is longer than 1 MiB. */
+  /** Runs a command. Returns undefined if the shell exits first, or if the output exceeds 1 MiB and needs a session. */
   run(argv: readonly string[], stdin: string): Promise<Exited | undefined> {
     return new Promise((resolve) => {
       if (this.#closed) return resolve(undefined)
@@ -62,7 +64,9 @@ export class OpenShell {
 class Running {
   readonly end: (exited: Exited | undefined) => void
   readonly #mark: RegExp
-  readonly #outputs = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) }
+  readonly #outputs = { stdout: new Tail(tailBytes), stderr: new Tail(tailBytes) }
+  /** The last bytes of each stream, which hold the marker line once it has arrived. */
+  readonly #ends = { stdout: '', stderr: '' }
 
   constructor(mark: string, end: Running['end']) {
     this.end = end
@@ -70,19 +74,14 @@ class Running {
   }
 
   take(stream: 'stdout' | 'stderr', chunk: Buffer): void {
-    this.#outputs[stream] = Buffer.concat([this.#outputs[stream], chunk])
-    const [stdout, stderr] = [this.#outputs.stdout, this.#outputs.stderr].map((output) => this.#whole(output))
-    if (stdout && stderr) this.end({ code: stdout.code, stdout: stdout.text, stderr: stderr.text })
-    else if (this.#outputs[stream].length > LONGEST_OUTPUT) this.end(undefined)
-  }
-
-  /** Returns the output once the marker line has arrived. */
-  #whole(output: Buffer): { readonly text: string; readonly code: number } | undefined {
-    const [line, code] = this.#mark.exec(output.subarray(-LONGEST_MARK).toString('latin1')) ?? []
-    if (line === undefined) return undefined
-    return { text: output.subarray(0, output.length - line.length).toString('utf8'), code: Number(code) }
+    this.#outputs[stream].push(chunk)
+    if (this.#outputs[stream].lostBytes > 0) return this.end(undefined)
+    this.#ends[stream] = (this.#ends[stream] + chunk.toString('latin1')).slice(-LONGEST_MARK)
+    const [line, code] = this.#mark.exec(this.#ends.stdout) ?? []
+    if (line === undefined || !this.#ends.stderr.endsWith(line)) return
+    const text = (output: Tail): string => output.text().slice(0, -line.length)
+    this.end({ code: Number(code), stdout: text(this.#outputs.stdout), stderr: text(this.#outputs.stderr) })
   }
 }
 
-const LONGEST_OUTPUT = 1024 * 1024
 const LONGEST_MARK = 64

@@ -8,14 +8,14 @@ export interface RemoteHost {
   readonly workDir: string
   /**
    * Runs a command that changes nothing and returns its exit code. Throws `ActionError` if the host is unreachable or
-   * the command timed out and was killed, `RefusedError` for an invalid host key, and `UnknownOutcomeError` if the
-   * connection dropped before the exit code arrived.
+   * the command was killed after its timeout or 64 MiB of stdout, `RefusedError` for an invalid host key, and
+   * `UnknownOutcomeError` if the connection dropped before the exit code arrived.
    */
   exec(command: RemoteCommand): Promise<Exited>
   /**
    * Runs a command that makes changes. It runs only once, even if the connection or the worker fails: a second call
    * with the same `key` attaches to the same job. Throws `ActionError` for a non-zero exit code, and
-   * `UnknownOutcomeError` if the job disappeared without an exit code.
+   * `UnknownOutcomeError` if the job disappeared without an exit code. Keeps only the last MiB of stdout.
    */
   job(key: string, command: RemoteCommand, options?: JobOptions): Promise<Exited>
   /** Set only during planning: records the data that would be sent to this host and stops the action. */
@@ -50,14 +50,19 @@ export interface RemoteCommand {
   readonly privileged?: boolean
   /** For `exec`. Defaults to `timeouts.sshCommand`; a longer inventory value takes precedence. Jobs have no timeout. */
   readonly timeoutMs?: number
-  /** For `exec` without `reads` or `repeatable`: receives the output as it arrives. */
+  /** For `exec`: the command can print any amount, and only the last MiB is kept. */
+  readonly keepsEnd?: true
+  /** For `exec` without `reads` or `repeatable`: receives the output as it arrives. Implies `keepsEnd`. */
   readonly onStdout?: (chunk: Buffer) => void
 }
 
 export interface Exited {
   readonly code: number
-  /** The last MiB of the output. */
+  /** The whole output. Reading it throws `ActionError` if `cutStdout` is set. */
   readonly stdout: string
+  /** The last MiB of a longer output. Set only for a job, or with `keepsEnd`. See `endOfStdout`. */
+  readonly cutStdout?: string
+  /** The last MiB, for messages. */
   readonly stderr: string
 }
 

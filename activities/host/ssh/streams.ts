@@ -22,7 +22,6 @@ export async function readBytes(
   try {
     const { code, stderr } = await ssh.runWithRetry(ssh.privilegedArgv(argv), {
       onStdout,
-      keepBytes: 4096,
       signal: AbortSignal.any([signal, enough.signal]),
     })
     if (code !== 0)

@@ -20,6 +20,7 @@ elif command -v shasum >/dev/null 2>&1; then digest='shasum -a 256'
 else digest='openssl dgst -sha256 -r'; fi
 for directory; do
   cd -- "$directory" || exit 1
-  find . ${skipNonData} -type f -exec $digest {} + | LC_ALL=C sort -k 2
+  sums=$(find . ${skipNonData} -type f -exec $digest {} +) || exit 1
+  printf '%s\n' "$sums" | LC_ALL=C sort -k 2
 done
 `

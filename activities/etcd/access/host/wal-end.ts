@@ -2,7 +2,7 @@ import { ActionError } from '../../../common/failure.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { readBytes } from '../../../host/ssh/streams.ts'
 import { protobufFields, frameAt, walRecord } from './wal-head.ts'
-import { askScript } from './ask.ts'
+import { readOutput } from './ask.ts'
 
 /** The Raft position at the end of a member's write-ahead log. */
 export interface WalEnd {
@@ -35,7 +35,7 @@ export async function readWalSegment(
   signal: AbortSignal,
   index = Infinity,
 ): Promise<WalSegment> {
-  const paths = (await askScript(host, segmentsScript, [log])).stdout.split('\n').filter(Boolean)
+  const paths = (await readOutput(host, log, segmentsScript, [log])).split('\n').filter(Boolean)
   const path = paths.findLast((one) => indexBefore(one) < index) ?? paths[0]
   if (path === undefined) throw new ActionError(`${log} on ${host.name} contains no WAL.`)
   const reader = walReader(path)
@@ -142,4 +142,6 @@ function number(field: bigint | Buffer | undefined): number {
   return typeof field === 'bigint' ? Number(field) : 0
 }
 
-const segmentsScript = String.raw`for segment in "$1"/*.wal; do [ ! -f "$segment" ] || printf '%s\n' "$segment"; done`
+const segmentsScript = String.raw`
+[ ! -e "$1" ] || ls -- "$1/." >/dev/null || exit 1
+for segment in "$1"/*.wal; do [ ! -f "$segment" ] || printf '%s\n' "$segment"; done`

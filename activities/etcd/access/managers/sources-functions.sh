@@ -23,7 +23,7 @@ is_script() { [ "$(dd if="$1" bs=2 count=1 2>/dev/null | tr -d '\000')" = '#!' ]
 report_start() {
   case $1 in /*) ;; *) return 0 ;; esac
   [ -x "$1" ] || part unrunnable "$1"
-  if is_script "$1"; then part script "$1"; head -c 65536 "$1"; fi
+  if is_script "$1"; then part script "$1"; cat "$1"; fi
 }
 report_process() {
   find_etcd "$data" || return 1

@@ -11,6 +11,7 @@ const mostFiles = 100
 /** Prints the path itself unless it is a directory. Source: Patroni 4.1.4, `_load_config_path` in patroni/config.py. */
 const listScript = String.raw`
 [ -d "$1" ] || { printf '%s\0' "$1"; exit; }
+ls -- "$1/." >/dev/null || exit 1
 for file in "$1"/*.yml "$1"/*.yaml "$1"/.*.yml "$1"/.*.yaml; do [ ! -f "$file" ] || printf '%s\0' "$file"; done
 `
 

@@ -1,3 +1,4 @@
+import { readOutput } from '../../access/host/ask.ts'
 import { basename, dirname } from 'node:path/posix'
 import { Readable } from 'node:stream'
 import { atMost } from '../../../common/at-most.ts'
@@ -142,8 +143,12 @@ const noteOf = ({ to, toPath }: CopyEnds): string => `${to.workDir}/database${to
 
 /** Returns the names of a member's raft snapshots on one line. */
 async function raftSnapshots({ from, fromPath }: CopyEnds): Promise<string> {
-  const argv = ['sh', '-c', 'cd "$1" && ls | grep "[.]snap$" | tr "\\n" " "', 'sh', `${fromPath}/member/snap`]
-  return (await from.exec({ reads: true, argv, privileged: true })).stdout.trim()
+  const directory = `${fromPath}/member/snap`
+  const names = await readOutput(from, directory, '[ ! -e "$1" ] || ls -- "$1/"', [directory])
+  return names
+    .split('\n')
+    .filter((name) => name.endsWith('.snap'))
+    .join(' ')
 }
 
 /** The exit code of `receiveScript` for a snapshot that does not end with its SHA-256. */

@@ -5,6 +5,6 @@
 run=$1/run
 . ../sources-functions.sh
 
-if [ -e "$run" ]; then part script "$run"; head -c 65536 "$run"; else part missing "$run"; fi
+if [ -e "$run" ]; then part script "$run"; cat "$run"; else part missing "$run"; fi
 report_etcd
 exit 0

@@ -16,7 +16,7 @@ printf '%s\n' "$seen" | sed -n 's/^EnvironmentFiles=\(.*\) (ignore_errors=\([a-z
   while read -r optional pattern; do
     # shellcheck disable=SC2086 # The pattern may have wildcards.
     for file in $(IFS=; printf '%s\n' $pattern | tr ' ' '?'); do
-      if [ -e "$file" ]; then part variables "$file"; head -c 65536 "$file" || exit 1
+      if [ -e "$file" ]; then part variables "$file"; cat "$file" || exit 1
       else part variables "$file"; [ "$optional" = yes ] || part missing "$file"; fi
     done
   done || exit 1
