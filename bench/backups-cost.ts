@@ -72,7 +72,7 @@ const [writes, restoredHours] = [5, 6]
 export async function measureRequests(hours: number): Promise<void> {
   const { lab, temporal, backup, store } = await startAll(3, { QUORATE_CONTINUOUS_BACKUP: 'off' })
   const counter = await startCounter(store.port)
-  const offsite = { s3: { ...backup.places.offsite.s3, endpoint: counter.endpoint } }
+  const offsite = { s3: { ...backup.places.offsite.s3, endpoint: counter.endpoint }, unencrypted: true }
   setBackup(lab.inventory, { places: { offsite }, continuous: true })
   const startMs = Date.now()
   const taken = z.object({ outputs: z.object({ clusterId: z.string(), revision: z.int() }) })

@@ -61,7 +61,7 @@ export async function startStore(
     port,
     server,
     client,
-    /** Creates a bucket and returns it as a backup destination for the inventory. */
+    /** Creates a bucket and returns it as a backup destination for the inventory, which needs no recipients. */
     async place(Bucket: string, { locks = false } = {}) {
       const creation = new CreateBucketCommand({ Bucket, ...(locks && { ObjectLockEnabledForBucket: true }) })
       await whenReady(() => client.send(creation))
@@ -70,7 +70,7 @@ export async function startStore(
         accessKey: `file:${join(directory, 'id')}`,
         secretKey: `file:${join(directory, 'secret')}`,
       }
-      return { s3: { bucket: Bucket, prefix: 'etcd', endpoint, ...keys } }
+      return { s3: { bucket: Bucket, prefix: 'etcd', endpoint, ...keys }, unencrypted: true }
     },
     async stop() {
       await server.end('SIGKILL')

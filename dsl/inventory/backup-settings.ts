@@ -26,6 +26,8 @@ export interface StoreDestination {
   readonly directory: string
   readonly s3?: S3Bucket
   readonly readOnly?: true
+  /** The operator accepts that this bucket gets unencrypted backups. */
+  readonly unencrypted?: true
 }
 
 /** `endpoint` is absent for Amazon S3. The keys are secret references, and are absent if `role` is set. */
@@ -92,6 +94,10 @@ const place = z.strictObject({
   readOnly: z
     .boolean()
     .describe('Only restore from this destination. Never write to it or delete from it.')
+    .default(false),
+  unencrypted: z
+    .boolean()
+    .describe('Allow unencrypted backups in this bucket. Without it, a bucket needs recipients.')
     .default(false),
 })
 
@@ -231,6 +237,7 @@ function placesOf(source: BackupSource, resolve: Resolve): readonly StoreDestina
   const named = Object.entries(source.places).map(([name, one]): StoreDestination => ({
     ...(one.s3 ? inBucket(name, one.s3, resolve) : onHost(one)),
     ...(one.readOnly && { readOnly: true }),
+    ...(one.unencrypted && { unencrypted: true }),
   }))
   const hasOwn = source.host !== undefined || source.directory !== undefined || named.length === 0
   return hasOwn ? [onHost(source), ...named] : named

@@ -129,7 +129,7 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
       await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
       const { port } = proxy.address() as { port: number }
       return {
-        place: { s3: { ...offsite.s3, endpoint: `http://127.0.0.1:${port}` } },
+        place: { ...offsite, s3: { ...offsite.s3, endpoint: `http://127.0.0.1:${port}` } },
         close: () => [proxy.close(), ...sockets.map((socket) => socket.destroy())],
       }
     }
@@ -158,7 +158,11 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
 
     campaignTest('wrong keys are named, and no snapshot is left on the member', async () => {
       writeFileSync(join(at.root, 'wrong'), 'not-the-secret')
-      use({ places: { offsite: { s3: { ...offsite.s3, secretKey: `file:${join(at.root, 'wrong')}` } } } })
+      use({
+        places: {
+          offsite: { ...offsite, s3: { ...offsite.s3, secretKey: `file:${join(at.root, 'wrong')}` } },
+        },
+      })
       await expect(at.act('etcd.backup')).rejects.toThrow(/returned 403.*Check/)
       const left = readdirSync(join(at.lab.host('h1').layout.workDir, 'backups'))
       expect(left.filter((name) => !name.endsWith('.timeline'))).toEqual([])

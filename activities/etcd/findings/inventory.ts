@@ -25,5 +25,6 @@ export const ofInventory = {
     'The configuration of a member specifies a different name, URL or directory.',
   ),
   'inventory-certificate': differs('A certificate is not accepted or expires within 30 days.'),
+  'inventory-bucket-unencrypted': differs('A bucket has neither `recipients` nor `unencrypted: true`.'),
   'inventory-host-left-out': differs('The inventory lists a host that was left out of the cluster.'),
 }

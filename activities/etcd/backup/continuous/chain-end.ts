@@ -3,6 +3,7 @@ import { attempt } from '../../../common/failure.ts'
 import { type DestinationContext, filesAt } from '../snapshots/files.ts'
 import { type Backups, findBackups } from '../snapshots/store.ts'
 import type { BackupLocation } from '../snapshots/destinations.ts'
+import { unencryptedBuckets } from '../snapshots/unencrypted.ts'
 import { chainDestinations, listChains, listSegments, mayContinue, revisionOf } from './chain.ts'
 import { type ChainEnd, idleEveryMs } from './follow.ts'
 
@@ -37,8 +38,9 @@ export async function findLagging(scope: ChainScope, found: Backups, clusterId: 
   const { continuous } = scope.cluster.backup ?? {}
   if (!continuous) return { lagging: [], unknown: [] }
   const dueMs = Date.now() - idleEveryMs - continuous.storeEveryMs - graceMs
+  const { withheld } = unencryptedBuckets(scope.cluster, found)
   const places = chainDestinations(scope.cluster).filter(
-    ({ host, readOnly }) => !readOnly && !found.silent.includes(host),
+    ({ host, readOnly }) => !readOnly && !found.silent.includes(host) && !withheld.includes(host),
   )
   const ends = await Promise.all(
     places.map(async (place) => ({

@@ -125,6 +125,9 @@ class Backup {
     { snapshotEveryMs, storeEveryMs }: ContinuousBackup,
   ) {
     const isDue = (keeper: DestinationKeeper): boolean => {
+      // The snapshots go to the hosts instead.
+      if (keeper.isWithheld)
+        return !(Date.now() - Date.parse(this.#snapshots[0]?.takenAt ?? '') < snapshotEveryMs)
       const takenMs = Date.parse(this.#baseOf(keeper)?.takenAt ?? '')
       return (
         Date.now() - (keeper.end?.wholeMs ?? 0) < lookEveryMs + storeEveryMs &&

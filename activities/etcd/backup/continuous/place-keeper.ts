@@ -12,6 +12,7 @@ import { type ChainEnd, followMember, HistoryDiffers, retryPauseMs, WatchStalled
 import { noMark } from './piece.ts'
 import { Upkeep } from './upkeep.ts'
 import { readExportMarker } from '../snapshots/exported.ts'
+import { whyWithheld } from '../snapshots/unencrypted.ts'
 import { readChainEnd } from './chain-end.ts'
 
 export interface KeeperWorld {
@@ -56,6 +57,8 @@ export class DestinationKeeper {
   trouble = ''
   /** True if no member has responded since the last failure. */
   isClusterDown = false
+  /** True if the cluster responds, but nothing may be uploaded to this bucket. */
+  isWithheld = false
   #broken: string | undefined
   #stalledAt: number | undefined
 
@@ -88,6 +91,13 @@ export class DestinationKeeper {
     const { cluster, context, signal, storeEveryMs } = world
     const files = filesAt(context, cluster.name, this.place.host)
     const hosts = Object.values(cluster.members)
+    this.isWithheld = false
+    const withheld = this.end ? '' : await whyWithheld(context, cluster, this.place)
+    if (withheld !== '') {
+      await firstAnswering(world, hosts)
+      this.isWithheld = true
+      throw new ActionError(withheld)
+    }
     // The destination may also hold chains from a different cluster with the same name.
     this.end ??= await readChainEnd(world, this.place, (await firstAnswering(world, hosts)).clusterId)
     const { host, clusterId, ...proof } = await firstAnswering(world, hosts)

@@ -18,6 +18,7 @@ import { readLeased } from '../../applications/leases/census.ts'
 import { attempt } from '../../../common/failure.ts'
 import { sealToken } from './server-token.ts'
 import { readExportMarker } from './exported.ts'
+import { findPermittedDestinations } from './unencrypted.ts'
 import { storingHosts } from '../../access/client/pool.ts'
 
 export const backup = defineAction({
@@ -87,8 +88,12 @@ export const backup = defineAction({
     const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
     const differing = [...wrongMembers(held, seen.quorum)]
     const bytesPerSecond = await findBandwidth(context, cluster)
+    const permitted = await findPermittedDestinations(context, cluster)
     const taking = { ...asked, cluster, seen, differing, bytesPerSecond, isEncrypted: encrypt !== undefined }
-    const { member, taker, places, taken } = await takeFromBest(context, taking)
+    const { member, taker, places, taken } = await takeFromBest(context, {
+      ...taking,
+      places: permitted.places,
+    })
     const { id: memberId, version, raftTerm: term } = member
     const keyspace = context.cluster(name).endpoint(member.host).keyspace(context.signal)
     const [config, counted, { token, problems }, exported] = await Promise.all([
@@ -127,7 +132,7 @@ export const backup = defineAction({
       ...reportedFacts(manifest),
       differing,
       copies: copies.map((copy) => `${copy.host}:${copy.path}`),
-      missed: [...missed, ...problems],
+      missed: [...permitted.withheld, ...missed, ...problems],
     }
   },
 })

@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import type { StoreDestination } from '../../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { yes } from '../../../common/answer.ts'
 import { attempt, RefusedError } from '../../../common/failure.ts'
@@ -30,6 +31,7 @@ interface Taking extends Omit<Backing, 'cluster'> {
   readonly differing: readonly string[]
   readonly bytesPerSecond: number
   readonly isEncrypted: boolean
+  readonly places: readonly StoreDestination[]
 }
 
 /**
@@ -47,9 +49,7 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
   const sender = able.find(({ host }) => host === received.from)
   const takeOn = async (taker: string, member: MemberView) => {
     const own = { host: taker, directory: ownDirectory(context.host(taker)) }
-    const named = isAstray
-      ? []
-      : writableDestinations(cluster).flatMap((place) => directoriesOf(place, [taker]))
+    const named = isAstray ? [] : taking.places.flatMap((place) => directoriesOf(place, [taker]))
     const here = taking.isEncrypted ? undefined : named.find(({ host }) => host === taker)
     const taken = await takeSnapshot(context, {
       ...(here ?? own),

@@ -291,6 +291,8 @@ export interface Observation {
   readonly managed?: ManagedEtcd & { readonly problem: string }
   /** The destinations whose continuous backup is behind. */
   readonly lagging?: readonly Readonly<Record<'destination' | 'until', string>>[]
+  /** The buckets that have neither `recipients` nor `unencrypted: true`. */
+  readonly unencrypted?: Readonly<Record<'withheld' | 'inUse', readonly string[]>>
   /** Added by `withHistory`. */
   readonly history?: ClusterHistory
   /** The entries of `unknown` that may hide a copy with other writes. */

@@ -3,6 +3,7 @@ import { clusterNamed } from '../../../common/look-up.ts'
 import type { Environment } from '../../../engine/action/environment.ts'
 import { createReadingContext } from '../../../engine/execute/reading-context.ts'
 import { tlsSource } from '../../access/client/tls-files.ts'
+import { encryptionAdvice, undeclaredBuckets } from '../../backup/snapshots/unencrypted.ts'
 import { explain, found } from '../../findings/explain.ts'
 import { askingEachHostOnce } from '../observe/observe.ts'
 import { diagnose } from '../rules/diagnose.ts'
@@ -36,7 +37,18 @@ export async function compareWithInventory(environment: Environment, name: strin
   const cluster = clusterNamed(reading.inventory, name)
   const loaded = cluster.tls && (await attempt(tlsSource(name, cluster.tls)))
   const own = { host: '', member: '', hint: '' }
-  const only = (one: InventoryFinding) => ({ differences: [differenceOf(name, one)], unknown: [] })
+  const buckets = undeclaredBuckets(cluster).map(({ host }) => {
+    const compared = {
+      expected: `encrypted backups in ${host}`,
+      seen: 'no recipients',
+      hint: encryptionAdvice,
+    }
+    return differenceOf(name, found('inventory-bucket-unencrypted', { ...own, ...compared }))
+  })
+  const only = (one: InventoryFinding) => ({
+    differences: [differenceOf(name, one), ...buckets],
+    unknown: [],
+  })
   if (loaded && 'why' in loaded) {
     const expected = 'valid TLS files on this machine'
     return only(found('inventory-certificate', { ...own, expected, seen: loaded.why }))
@@ -64,6 +76,7 @@ export async function compareWithInventory(environment: Environment, name: strin
   )
   const differences = [
     ...judgeInventory(seen).map((one) => differenceOf(name, one)),
+    ...buckets,
     ...seen.etcd.findings.map((one) => restated(one, 'a healthy member')),
     ...urgent.map((one) =>
       restated(

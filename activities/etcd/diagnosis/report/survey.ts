@@ -18,6 +18,7 @@ import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { withHistory } from '../observe/history.ts'
 import { adviceFields, adviceOf } from '../../../engine/action/advice.ts'
 import { withExportedTimeline } from '../../backup/snapshots/exported.ts'
+import { unencryptedBuckets } from '../../backup/snapshots/unencrypted.ts'
 import { findLagging } from '../../backup/continuous/chain-end.ts'
 
 const text = z.string()
@@ -143,7 +144,12 @@ export async function observeWithHistory(
   const { lagging = [], unknown = [] } = isServing ? await findLagging(scope, found, seen.etcd.clusterId) : {}
   return withHistory(
     scope,
-    { ...seen, lagging, unknown: [...seen.unknown, ...unread, ...unknown] },
+    {
+      ...seen,
+      ...('value' in listed && { unencrypted: unencryptedBuckets(cluster, found) }),
+      lagging,
+      unknown: [...seen.unknown, ...unread, ...unknown],
+    },
     found,
     parts.hash,
   )

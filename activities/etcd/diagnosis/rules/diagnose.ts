@@ -2,7 +2,7 @@ import { judgeSetup } from './inventory.ts'
 import { explain, type RuleFinding, found, upkeep, type FindingContext } from '../../findings/explain.ts'
 import { run } from '../../findings/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
-import { judgeHistory, judgeBackupLag } from './history.ts'
+import { judgeHistory, judgeBackupLag, judgeBuckets } from './history.ts'
 import { judgeDisks, judgeHosts, judgeLeftovers, nextStartFindings } from './hosts.ts'
 import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
@@ -56,6 +56,7 @@ function withQuorum(seen: Observation): readonly RuleFinding[] {
     ...judgeSpace(seen),
     ...judgePatroni(seen),
     ...judgeBackupLag(seen),
+    ...judgeBuckets(seen),
     ...judgeVersions(seen),
     ...judgeSize(seen),
     ...judgeLeftovers(seen),

@@ -19,6 +19,12 @@ export const restoreOver = ({ hosts }: Observation, inputs: RunProposal['inputs'
 export const judgeBackupLag = ({ lagging = [] }: Observation): readonly RuleFinding[] =>
   lagging.map((one) => upkeep(found('backup-lags', one)))
 
+export const judgeBuckets = ({ unencrypted }: Observation): readonly RuleFinding[] =>
+  [
+    ...(unencrypted?.withheld ?? []).map((destination) => found('bucket-withheld', { destination })),
+    ...(unencrypted?.inUse ?? []).map((destination) => found('bucket-unencrypted', { destination })),
+  ].map((one) => upkeep(one))
+
 /** Diagnoses a cluster that is serving, but has lost committed writes. */
 export function judgeHistory(seen: Observation): RuleFinding | undefined {
   const { cluster, history, hosts } = seen

@@ -4,7 +4,7 @@ import { type Finding, manualRemedy } from '../../../engine/action/finding.ts'
 import { explain, type FindingContext, found, type RuleFinding, upkeep } from '../../findings/explain.ts'
 import type { Proposal } from '../../findings/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
-import { judgeHistory, judgeBackupLag } from './history.ts'
+import { judgeHistory, judgeBackupLag, judgeBuckets } from './history.ts'
 import { judgeDisks, judgeHosts } from './hosts.ts'
 import { judgePatroni } from './patroni.ts'
 import { judgeSpace } from './quota.ts'
@@ -59,7 +59,9 @@ export function diagnoseManaged(
       ? [upkeep(found('work-host-unusable', { host: managed.workHost, why: managed.problem }))]
       : []),
     ...(lost === 'no'
-      ? [judgeBackupLag, judgeSpace, judgePatroni, judgeVersions, judgeSize].flatMap((rule) => rule(seen))
+      ? [judgeBackupLag, judgeBuckets, judgeSpace, judgePatroni, judgeVersions, judgeSize].flatMap((rule) =>
+          rule(seen),
+        )
       : []),
   ].filter(({ code }) => code !== 'patroni-undeclared')
   return [
