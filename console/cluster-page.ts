@@ -63,7 +63,8 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
   const isChecking = checking !== undefined
   const mayCheck = may('look', { runbook: inspect, clusters: [name] })
   const checkedMs = Math.min(check?.atMs ?? 0, backup ? (restorable?.atMs ?? 0) : Infinity)
-  const isDue = checkedMs < Math.max(changedMs, state.backup?.atMs ?? 0, Date.now() - recheckMs)
+  const isDue =
+    checkedMs < Math.max(changedMs, state.backup?.atMs ?? 0, state.suspect?.atMs ?? 0, Date.now() - recheckMs)
   const path = consolePage('', 'clusters', name)
   const offer = (text: string, runbook?: string) =>
     runbook &&
@@ -129,10 +130,7 @@ const progressOf = ({ id, startedMs }: RunSummary): Content =>
 
 function statusLine(cluster: Cluster, state: StoredState, open: readonly RunSummary[]): Content {
   const status = statusOf(cluster, state, open, Date.now())
-  const cause = own(
-    { backupBroken: state.damage, backupFailed: state.backup, drillFailed: state.drill },
-    status,
-  )
+  const cause = own({ backupFailed: state.backup, drillFailed: state.drill }, status)
   const label = [badge(clusterStatuses[status]), cause && html` <a href="${runPath(cause.run)}">See why</a>.`]
   if (state.check === undefined) return label
   const { run, atMs, diagnosis, tolerance = -1 } = state.check

@@ -3,7 +3,7 @@ import type { RunSummary } from '../client/run.ts'
 import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { mayChange, type StoredState, greenMs } from './observation.ts'
-import { readinessOf } from './readiness.ts'
+import { currentVerdict } from './readiness.ts'
 import { accessOf } from '../dsl/inventory/sections.ts'
 
 /** The statuses of a cluster, worst first. */
@@ -14,7 +14,7 @@ export const clusterStatuses = {
   silent: { sign: '?', word: 'No response', tone: 'bad' },
   waiting: { sign: '!', word: 'Needs a decision', tone: 'warn' },
   noBackup: { sign: '!', word: 'No backup', tone: 'warn' },
-  backupBroken: { sign: '!', word: 'Backup broken', tone: 'warn' },
+  backupInDoubt: { sign: '!', word: 'Backup in doubt', tone: 'warn' },
   backupFailed: { sign: '!', word: 'Backup failed', tone: 'warn' },
   drillFailed: { sign: '!', word: 'Drill failed', tone: 'warn' },
   changing: { sign: '…', word: 'Run in progress', tone: 'warn' },
@@ -45,8 +45,9 @@ export function statusOf(
     return check.members.every(({ serves }) => serves === 'unknown') ? 'silent' : 'unhealthy'
   if (open.some(({ runbook }) => runbook === incidentWorkflow)) return 'alert'
   if (open.some(({ phase }) => phase === 'waiting')) return 'waiting'
-  if (readinessOf(state, nowMs) === 'no') return 'noBackup'
-  if (state.damage) return 'backupBroken'
+  const verdict = currentVerdict(state, nowMs)
+  if (verdict?.answer === 'no') return 'noBackup'
+  if (verdict?.answer === 'doubt') return 'backupInDoubt'
   if (backup && backup.outcome !== 'done') return 'backupFailed'
   if (drill && drill.outcome !== 'done') return 'drillFailed'
   if (open.some(({ runbook }) => mayChange(cluster, runbook))) return 'changing'

@@ -8,7 +8,7 @@ import { clusterPage } from './cluster-page.ts'
 import { statusOf } from './cluster-status.ts'
 import { clustersPage } from './clusters-page.ts'
 import { readStoredState, runsConsidered } from './observation.ts'
-import { readinessOf } from './readiness.ts'
+import { currentVerdict } from './readiness.ts'
 import type { Visit } from './visit.ts'
 
 let log: ReturnType<typeof sampleLog>
@@ -34,7 +34,17 @@ const backups = {
   timelines: [{ id: 't1', state: 'current', members: [], restore: null, ranges }],
   unknown: [] as string[],
 }
-const check = (seconds: number, healthy = true, listing = backups): SampleRun => ({
+const judged = (answer: string) => ({
+  backupVerdict: {
+    ...{ answer, summary: '', at: iso(0), lossMs: 9000, problems: [], needs: [], destinations: [] },
+    restorable: { host: 'h4', path: '/b', takenAt: iso(300), revision: 5, until: iso(9) },
+  },
+})
+const drill = (seconds: number, outcome?: SampleRun['outcome']) => ({
+  ...run('etcd-backup-drill', seconds, outcome),
+  steps: { 'snapshot.distribute': {} },
+})
+const check = (seconds: number, healthy = true, answer = 'yes'): SampleRun => ({
   ...run('etcd-inspect', seconds),
   steps: {
     'etcd.survey': {
@@ -44,8 +54,9 @@ const check = (seconds: number, healthy = true, listing = backups): SampleRun =>
         quorumLives: healthy ? 'yes' : 'no',
       },
       next: { kind: 'none' },
+      ...judged(answer),
     },
-    'backup.timelines': listing,
+    'backup.timelines': backups,
   },
 })
 const visitOf = (names: string[]) =>
@@ -59,47 +70,40 @@ const visitOf = (names: string[]) =>
     require: () => undefined,
   }) as unknown as Visit
 
-test.each<[string, string, SampleRun[]]>([
-  ['unchecked', 'unlisted', []],
-  ['healthy', 'untested', [check(5)]],
-  ['healthy', 'untested', [check(9), run('etcd-recover', 3, 'planned'), run('etcd-inspect', 2, 'open')]],
+test.each<[string, string | undefined, SampleRun[]]>([
+  ['unchecked', undefined, []],
+  ['healthy', 'yes', [check(5)]],
+  ['healthy', 'yes', [check(9), run('etcd-recover', 3, 'planned'), run('etcd-inspect', 2, 'open')]],
   ['healthy', 'yes', [check(9), run('etcd-backup-drill', 3)]],
-  ['wasHealthy', 'untested', [check(25), run('etcd-backup-drill', 1e7)]],
-  ['outdated', 'unlisted', [check(1e5)]],
-  ['outdated', 'untested', [check(9), run('etcd-migrate-node', 3, 'failed')]],
-  ['outdated', 'untested', [check(9, false), run('etcd-recover', 3)]],
-  ['quorumLost', 'untested', [check(9, false), run('etcd-recover', 3, 'failed')]],
-  ['quorumLost', 'untested', [check(9), { ...check(5, false), runbook: 'quorateIncident' }]],
-  ['backupFailed', 'untested', [check(9), run('etcd-backup', 3, 'failed')]],
+  ['wasHealthy', 'yes', [check(25), run('etcd-backup-drill', 1e7)]],
+  ['outdated', undefined, [check(1e5)]],
+  ['outdated', 'yes', [check(9), run('etcd-migrate-node', 3, 'failed')]],
+  ['outdated', 'yes', [check(9, false), run('etcd-recover', 3)]],
+  ['quorumLost', 'yes', [check(9, false), run('etcd-recover', 3, 'failed')]],
+  ['quorumLost', 'yes', [check(9), { ...check(5, false), runbook: 'quorateIncident' }]],
+  ['backupFailed', 'yes', [check(9), run('etcd-backup', 3, 'failed')]],
+  ['drillFailed', undefined, [check(9), drill(30), drill(3, 'rolledBack')]],
+  // This drill never read a backup.
+  ['healthy', 'yes', [check(9), drill(30), run('etcd-backup-drill', 3, 'failed')]],
   [
-    'drillFailed',
-    'drillFailed',
-    [check(9), run('etcd-backup-drill', 30), run('etcd-backup-drill', 3, 'rolledBack')],
+    'backupInDoubt',
+    'doubt',
+    [check(9), { ...run('etcd-backup-drill', 3, 'failed'), steps: { 'backup.list': judged('doubt') } }],
   ],
   [
     'healthy',
     'yes',
-    [check(9), run('etcd-backup-drill', 30), { ...run('etcd-backup-drill', 3, 'failed'), steps: {} }],
+    [check(9, true, 'no'), { ...run('etcd-backup', 3), steps: { 'backup.list': judged('yes') } }],
   ],
-  [
-    'backupBroken',
-    'damaged',
-    [
-      check(5),
-      run('etcd-backup-drill', 30),
-      {
-        ...run('etcd-recover', 9, 'failed'),
-        steps: { 'recover.survey': { backups: [{ state: 'broken' }] } },
-      },
-    ],
-  ],
-  ['noBackup', 'no', [check(5, true, { timelines: [], unknown: [] })]],
-  ['healthy', 'unreadable', [check(5, true, { timelines: [], unknown: ['h4 is unreachable.'] })]],
+  ['noBackup', 'no', [check(5, true, 'no')]],
 ])('status %s and readiness %s (%#)', async (status, readiness, runs) => {
   for (const one of runs) await log.add(one)
   const cluster = clusterNamed('demo')
   const state = await readStoredState(log.store, cluster, await log.store.recentRuns(runsConsidered))
-  expect([statusOf(cluster, state, [], nowMs), readinessOf(state, nowMs)]).toEqual([status, readiness])
+  expect([statusOf(cluster, state, [], nowMs), currentVerdict(state, nowMs)?.answer]).toEqual([
+    status,
+    readiness,
+  ])
 })
 
 test('200 clusters are on one page, trouble first, with ages and without a request for a check', async () => {

@@ -14,7 +14,7 @@ import { clusterStatuses, currentCheck, statusOf } from './cluster-status.ts'
 import { remedyButtons } from './findings.ts'
 import { ageHtml, live } from './markup.ts'
 import { readStoredState, runsConsidered } from './observation.ts'
-import { backedUpUntil, readinessOf } from './readiness.ts'
+import { currentVerdict } from './readiness.ts'
 import type { Visit } from './visit.ts'
 import { listOpenRuns, runLinks } from './waiting-page.ts'
 
@@ -126,7 +126,7 @@ const healthyCount = (members?: readonly { readonly healthy: boolean }[]): strin
 
 function backupCell({ cluster, state }: OverviewRow): Content {
   if (systemOf(cluster).runbooks.backup === undefined) return '–'
-  const untilMs = backedUpUntil(state)
-  if (untilMs !== undefined) return ageHtml(untilMs)
-  return readinessOf(state, Date.now()) === 'no' ? 'none found' : 'unknown'
+  const { answer, restorable } = currentVerdict(state, Date.now()) ?? {}
+  if (restorable?.until) return ageHtml(Date.parse(restorable.until))
+  return answer === 'no' ? 'none found' : 'unknown'
 }

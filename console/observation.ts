@@ -6,9 +6,10 @@ import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { membersIn } from '../dsl/inventory/member-status.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { isInspection, systemOf } from '../dsl/systems.ts'
-import { own, recordOf } from '../dsl/util/json.ts'
+import { recordOf } from '../dsl/util/json.ts'
 import { diagnosisOf, statusIn } from '../views/diagnosis.ts'
 import { timelineView } from '../views/timelines.ts'
+import { type BackupVerdict, backupVerdict } from '../views/backup-verdict.ts'
 
 /** Reads the stored results of a cluster's recent runs. The console itself never connects to a host. */
 
@@ -19,8 +20,6 @@ export const runsConsidered = 5
 export const greenMs = 20_000
 
 const listing = z.object({ timelines: z.array(timelineView), unknown: z.array(z.string()) })
-
-const verified = z.object({ backups: z.array(z.object({ state: z.string() })) })
 
 const details = z.object({
   unknown: z.array(z.string()).catch([]),
@@ -59,32 +58,30 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
     .flatMap((run) => (run.ended ? { ...run, ...run.ended } : []))
     .toSorted((a, b) => b.atMs - a.atMs)
   const changes = finished.filter(({ runbook }) => mayChange(cluster, runbook))
-  /** A run that was refused, for example because of a lock, says nothing about the backups. */
-  const lastOf = async (name?: string) => {
+  /** A run that was refused, or a drill that never read a backup, says nothing about the backups. */
+  const lastOf = async (name: string | undefined, mark: 'hasBegun' | 'hasReadBackup') => {
     for (const run of finished.filter(
       ({ runbook, outcome }) => runbook === name && outcome !== 'cancelled',
     )) {
-      const { hasBegun, tookMs } = await readResults(store, run, actions.diagnosis)
-      if (hasBegun) return { ...run, tookMs }
+      const { tookMs, ...results } = await readResults(store, run, actions.diagnosis)
+      if (results[mark]) return { ...run, tookMs }
     }
     return undefined
   }
-  const backup = await lastOf(runbooks.backup)
-  let damage: RecentRun | undefined
-  for (const run of runs.filter(
-    ({ beganMs, ended }) =>
-      ended?.outcome !== 'done' && beganMs > (backup?.outcome === 'done' ? backup.atMs : 0),
-  ))
-    if (!isInspection(run.runbook) && (await readResults(store, run, actions.diagnosis)).sawDamage)
-      damage ??= run
+  const results = []
+  for (const run of runs) results.push({ run, ...(await readResults(store, run, actions.diagnosis)) })
+  const verdicts = results.flatMap(({ run, verdict }) => (verdict ? { ...verdict, run: run.run } : []))
+  const failed = results.flatMap(({ run, hasReadBackup }) =>
+    hasReadBackup && run.ended && !['done', 'cancelled'].includes(run.ended.outcome) ? run.ended : [],
+  )
   return {
     check: checks.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0],
     restorable: await latest('restorable', runbooks.inspect),
-    snapshotMs: await latest('snapshotMs', runbooks.backup),
-    backup,
-    /** The run that has found a broken backup since the last good one was taken. */
-    damage,
-    drill: await lastOf(runbooks.drill),
+    verdict: verdicts.toSorted((a, b) => b.atMs - a.atMs)[0],
+    /** The last run that failed after it had begun to read a backup. It may have recorded damage. */
+    suspect: failed.toSorted((a, b) => b.atMs - a.atMs)[0],
+    backup: await lastOf(runbooks.backup, 'hasBegun'),
+    drill: await lastOf(runbooks.drill, 'hasReadBackup'),
     /** The end of the last run that may have changed the cluster. */
     changedMs: Math.max(0, ...changes.map(({ atMs }) => atMs)),
     succeededMs: Math.max(0, ...changes.map(({ atMs, outcome }) => (outcome === 'done' ? atMs : 0))),
@@ -98,10 +95,10 @@ export const mayChange = (cluster: Cluster, runbook: string): boolean =>
 interface RunResults {
   hasBegun?: true
   tookMs?: number
-  sawDamage?: true
+  hasReadBackup?: true
+  verdict?: BackupVerdict & { readonly atMs: number }
   check?: ClusterCheck
   restorable?: RestorableTimes
-  snapshotMs?: number | undefined
 }
 
 /** The results of finished runs never change. */
@@ -117,16 +114,17 @@ async function readResults(store: Archive, { run, workflow, ended }: RecentRun, 
     'run.ended',
   ])) {
     if (name === 'action.begun') results.hasBegun = true
+    if (name === 'action.begun' && readers.some(({ readsBackups }) => readsBackups?.includes(action)))
+      results.hasReadBackup = true
     if (name === 'run.ended') results.tookMs = data.endedMs - data.startedMs
     if (name !== 'action.done') continue
     const atMs = Date.parse(at)
     const times = listing.safeParse(data.output).data
-    const upkeep = readers.map((reader) => own(reader.upkeep ?? {}, action)).find(Boolean)
+    const output = recordOf(data.output)
+    const verdict = backupVerdict.safeParse(output['backupVerdict']).data
     if (action === diagnosis) results.check = checkOf(workflow, atMs, data.output)
-    if (verified.safeParse(data.output).data?.backups.some(({ state }) => state === 'broken'))
-      results.sawDamage = true
+    if (verdict) results.verdict = { ...verdict, atMs }
     if (times) results.restorable = { ...times, atMs }
-    if (upkeep?.kind === 'backup') results.snapshotMs = upkeep.read(recordOf(data.output))?.atMs
   }
   if (ended && known.set(run, results).size > mostKnown) known.delete(known.keys().next().value ?? '')
   return results

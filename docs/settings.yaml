@@ -71,7 +71,7 @@ groups:
       - The URL of `quorate audit serve`, for links to reports.
       - '`$QUORATE_CONSOLE_URL`'
     QUORATE_CONTINUOUS_BACKUP:
-      - Set to `off` to disable [continuous backups](backup-storage.md). Use the same value on all workers.
+      - Set to `off` to disable [continuous backups](backup-storage.md), and the worker's checks of all backups. Use the same value on all workers.
       - '`on`'
     QUORATE_HEARTBEAT_TIMEOUT:
       - How long a worker can go without a heartbeat before it is considered dead and another takes over. Minimum `2s`.

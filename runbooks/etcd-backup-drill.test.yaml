@@ -6,6 +6,8 @@ given:
     newest: { host: host-2, path: /backups/b1, state: sound }
     backups: [{ host: host-2, path: /backups/b1, sha256: ab12, takenAt: '2025-12-31T12:00:00Z', state: sound }]
     continuous: false
+    skipped: []
+    unknown: []
   snapshot.distribute: { paths: { host-4: /var/tmp/b1 }, sha256: ab12, unknown: [], backups: [] }
   backup.drill:
     { ok: true, revision: 900, keys: 40, kvHash: '77', sampled: 40, notCompared: [], version: 3.6.16, needs: [] }
@@ -55,6 +57,13 @@ tests:
       backup.point: { host: host-2, path: /backups/b1, problems: [A piece is damaged.] }
       snapshot.verify: { ok: true }
     expect: { end: rolledBack, message: A piece is damaged }
+
+  - name: a damaged newest backup fails the drill, which says what it could restore
+    given: { backup.list: { skipped: [b2 is damaged.], newest: { takenAt: '2025-12-31T12:00:00Z' } } }
+    expect:
+      end: rolledBack
+      message: b2 is damaged. The drill restored /backups/b1 on host-2 instead, which has the writes up to 2025-12-31T12
+      includes: [{ backup.drill: { isFallback: true } }]
 
   - name: it needs a sound backup
     given: { backup.list: { newest: { path: '' }, unknown: [host-2 does not answer.] } }

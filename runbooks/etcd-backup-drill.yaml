@@ -8,7 +8,8 @@ description: |
   directory. It starts a private, temporary etcd with the restored data. It checks the revision, keys and hash
   against the backup's manifest, and compares a sample of keys with the live cluster. Finally, it removes everything
   from the scratch host. The cluster itself is not modified. If there is a continuous backup, the run also reads and
-  applies all changes made after the snapshot. A snapshot that you specify can come from any tool and can be compressed.
+  applies all changes made after the snapshot. It fails if a copy of the newest backup is damaged, and
+  says what it could restore instead. A snapshot that you specify can come from any tool and can be compressed.
 inputs:
   cluster: { type: cluster, description: The cluster whose backup to test }
   host: { type: host, description: 'The scratch host for the test, such as a spare or the work host' }
@@ -22,19 +23,20 @@ with:
 checks:
   - id: kept
     uses: backup.list
-    with: { verify: 1 }
+    with: { verify: 1, everyCopy: true }
   - name: a backup exists
     assert:
       - that: (inputs.backupPath == "") == (inputs.backupHost == "")
         else: Set both backupHost and backupPath, or neither.
       - that: inputs.backupPath != "" || steps.kept.newest.path != ""
-        else: ${{ inputs.cluster }} has no valid backup. ${{ steps.kept.unknown.join(' ') }}
+        else: ${{ inputs.cluster }} has no valid backup. ${{ (steps.kept.skipped + steps.kept.unknown).join(' ') }}
   - set:
       host: '${{ inputs.backupPath == "" ? steps.kept.newest.host : inputs.backupHost }}'
       path: '${{ inputs.backupPath == "" ? steps.kept.newest.path : inputs.backupPath }}'
   - set:
       times: ${{ steps.kept.backups.map(b, b.host == vars.host && b.path == vars.path, b.takenAt) }}
-      notCompared: ${{ [""].take(0) }}
+      skipped: '${{ steps.kept.skipped.take(inputs.backupPath == "" ? 3 : 0) }}'
+      notCompared: '${{ steps.kept.unknown.take(inputs.backupPath == "" ? 10 : 0) }}'
       wholeUntil: ''
   - name: the backup is recent enough
     if: inputs.maxAge > 0
@@ -65,6 +67,7 @@ steps:
       path: ${{ steps.sent.paths[inputs.host] }}
       sha256: ${{ steps.sent.sha256 }}
       sample: ${{ inputs.sample }}
+      isFallback: ${{ vars.skipped.size() > 0 }}
     timeout: 2h
   - name: the restored data matches the backup
     assert:
@@ -90,9 +93,17 @@ steps:
             else: 'The continuous backup failed the test: ${{ steps.made.problems.join(" ") }}'
       - set:
           notCompared: >-
-            ${{ steps.made.notCompared + (steps.made.point.wholeUntil != "" ? [] :
+            ${{ vars.notCompared + steps.made.notCompared + (steps.made.point.wholeUntil != "" ? [] :
             ["The continuous backup has no changes after this snapshot."]) }}
           wholeUntil: ${{ steps.made.point.wholeUntil }}
+
+  - name: no damaged backup was skipped
+    onFailure: rollback
+    assert:
+      - that: vars.skipped.size() == 0
+        else: >-
+          ${{ vars.skipped.join(' ') }} The drill restored ${{ vars.path }} on ${{ vars.host }} instead, which has the
+          writes up to ${{ vars.wholeUntil != "" ? vars.wholeUntil : steps.kept.newest.takenAt }}.
 
   - phase: Clean up
   - uses: snapshot.discard

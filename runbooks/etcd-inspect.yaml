@@ -28,6 +28,7 @@ steps:
 
 outputs:
   summary: ${{ steps.survey.summary }}
+  recoverable: ${{ steps.survey.backupVerdict.summary }} # Could we recover from the backups now?
   members: ${{ steps.survey.memberLines }}
   hosts: ${{ steps.survey.hostLines }}
   network: ${{ steps.survey.networkLines }}

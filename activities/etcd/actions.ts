@@ -1,6 +1,6 @@
 import { type Action, asInternal } from '../engine/action/action.ts'
 import { backup } from './backup/snapshots/backup.ts'
-import { backupList } from './backup/snapshots/list.ts'
+import { backupList } from './backup/verdict/list.ts'
 import { bootstrapCheck } from './operations/bootstrap/check.ts'
 import { bootstrapDns } from './operations/bootstrap/dns.ts'
 import { bootstrapPrepare } from './operations/bootstrap/prepare.ts'

@@ -15,7 +15,8 @@ import { describeRoutes, findRoutes } from './diagnosis/inventory/routes.ts'
 import { tlsSource } from './access/client/tls-files.ts'
 import { memberPlaces } from './diagnosis/inventory/member-places.ts'
 import { startProbe } from './quorum/probe/probe.ts'
-import { backUpContinuously } from './backup/continuous/continuous.ts'
+import { assessCluster } from './backup/verdict/assess.ts'
+import { keepBackups } from './backup/verdict/watch.ts'
 
 export const etcdPlugin: Plugin = {
   actions: etcdActions,
@@ -29,7 +30,8 @@ export const etcdPlugin: Plugin = {
   checkCredentials: async ({ name, tls }) => tls && tlsSource(name, tls)(),
   places: memberPlaces,
   startProbe,
-  backUpContinuously,
+  keepBackups,
+  judgeBackups: assessCluster,
 }
 
 export const etcdConnections = (pool: EtcdPool): SystemConnections => ({

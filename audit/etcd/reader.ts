@@ -8,6 +8,7 @@ import { restoredDataCollector } from './restored-data.ts'
 export const etcdReader: RunReader = {
   collectRecovery: () => new RecoveryCollector(),
   collectRestored: restoredDataCollector,
+  readsBackups: ['snapshot.distribute', 'backup.drill', 'changes.apply'],
   restoringActions: ['keys.put', 'keys.undo'],
   quorumIn: quorumStateIn,
   releasedRecoveries: /^(etcd-recover|etcd-restore-|kubernetes-restore)/,
@@ -19,7 +20,10 @@ export const etcdReader: RunReader = {
   },
   upkeep: {
     'etcd.backup': { kind: 'backup', read: ({ takenAt }) => ({ atMs: Date.parse(String(takenAt)) }) },
-    'backup.drill': { kind: 'drill', read: ({ ok }) => (ok === true ? {} : undefined) },
+    'backup.drill': {
+      kind: 'drill',
+      read: ({ ok, isFallback }) => (ok === true && isFallback !== true ? {} : undefined),
+    },
     'etcd.survey': { kind: 'certificates', read: firstExpiry },
   },
 }

@@ -18,6 +18,8 @@ export interface RunReader {
   readonly collectRestored?: () => { add(event: AuditEvent): void; restored(): RestoredData | undefined }
   /** The actions that restore data while the cluster has quorum. */
   readonly restoringActions?: readonly string[]
+  /** The actions that read a backup in full, and record its damage if they fail. */
+  readonly readsBackups?: readonly string[]
   /** Returns the state of the quorum, if an action's output proves it. */
   readonly quorumIn?: (action: string | undefined, output: unknown) => QuorumEvidence['state'] | undefined
   /** The runbooks of recoveries from releases that did not set `recovers` in `run.began`. */

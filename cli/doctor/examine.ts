@@ -27,6 +27,7 @@ import {
   seeMessageRemedy,
 } from './finding.ts'
 import { checkCallers, checkTrust } from './callers.ts'
+import { checkBackups } from './backups.ts'
 import { checkHosts } from './hosts.ts'
 import { checkKeys } from './keys.ts'
 import { checkNotifications } from './notices.ts'
@@ -128,12 +129,13 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       add('keys', () => checkKeys(environment, inventory, channels ?? {})),
       channels && add('notices', () => checkNotifications(channels, asked.sender)),
       inventory && hosts && add('hosts', () => checkHosts(inventory, hosts)),
+      inventory && asked.hosts.length === 0 && add('backups', () => checkBackups(inventory)),
     ])
   }
   await add('services', () => checkServices(environment))
   const all = doctorChecks.flatMap((check) => {
     const found = findings.filter((one) => one.check === check)
-    return found.length > 0 || ['runs', 'schedules', 'services'].includes(check)
+    return found.length > 0 || ['runs', 'schedules', 'services', 'backups'].includes(check)
       ? found
       : findingsOf(check).unknown('Could not run this check.', 'Fix the problems above first.')
   })

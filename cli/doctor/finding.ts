@@ -11,6 +11,7 @@ export const doctorChecks = [
   'services',
   'notices',
   'hosts',
+  'backups',
 ] as const
 
 export type DoctorCheck = (typeof doctorChecks)[number]

@@ -8,7 +8,6 @@ import { permit, type Subject, targetOf, inspection } from '../../dsl/policy/per
 import { isAmong } from '../../dsl/policy/person.ts'
 import { governs, type Policy } from '../../dsl/policy/policy.ts'
 import { listed } from '../../dsl/util/near.ts'
-import { continuousClusters } from '../../worker/steps/continuous-backup.ts'
 import { findUnadmitted } from '../open-admissions.ts'
 import { withRecord } from '../record.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
@@ -25,7 +24,9 @@ export function checkPolicy(
   inventory: Inventory,
   { hasAlerts, runbooks }: { readonly hasAlerts: boolean; readonly runbooks: readonly string[] },
 ): readonly DoctorFinding[] {
-  const clusters = continuousClusters(Object.values(inventory.clusters))
+  const clusters = Object.values(inventory.clusters).flatMap(({ name, backup }) =>
+    backup?.continuous ? name : [],
+  )
   const stopped = (subject: Subject, runbook: string, names: readonly string[]) =>
     names.filter((name) => {
       const target = targetOf({ runbook, clusters: [name] }, inventory)

@@ -8,14 +8,14 @@ import { alignedLine, plainLine } from '../view/terminal.ts'
 export const backups: Command = {
   name: 'backups',
   usage: '[CLUSTER] [--verify] [--inventory FILE]',
-  summary: 'list all backups and chart the restorable time ranges',
+  summary: 'say whether a cluster could be recovered, and list its backups',
   details: `Reads the inventory the same way as \`quorate inventory check\`, and queries the hosts and buckets from this machine. It
-needs no worker and changes nothing. For a restore, pass DEST (the backup destination) as snapshotHost and PATH as snapshotPath. Exits with code 1
+needs no worker, and writes only what it finds out about damage. For a restore, pass DEST (the backup destination) as snapshotHost and PATH as snapshotPath. Exits with code 1
 if a destination is unreachable or a backup is broken.`,
   flags: {
     cluster: { short: 'c', value: 'NAME', help: 'same as CLUSTER' },
     inventory: { value: 'FILE', help: 'the inventory file' },
-    verify: { help: 'read every backup, and the changes recorded since the newest one' },
+    verify: { help: 'read every backup and every stored change' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 1 },
@@ -52,9 +52,16 @@ if a destination is unreachable or a backup is broken.`,
       ...unknown,
       ...(latest?.problems ?? []),
     ])
+    const isFaulty = clusters.some(({ verdict }) => verdict.problems.some(({ code }) => faults.has(code)))
     if (flags.on('json')) terminal.out(JSON.stringify({ clusters }, null, 2))
     else {
-      terminal.out(rows.length > 0 ? table(head, rows, availableWidth(terminal)) : 'No backups found.')
+      terminal.out(
+        rows.length > 0
+          ? table(head, rows, availableWidth(terminal))
+          : problems.length > 0
+            ? 'No backups could be listed.'
+            : 'No backups found.',
+      )
       const { timelineLines } = await import('../../views/timelines.ts')
       for (const { cluster, latest, timelines } of clusters) {
         if (latest || timelines.length > 1)
@@ -65,11 +72,24 @@ if a destination is unreachable or a backup is broken.`,
           plainLine(`${cluster}${timeline}: ${continuousText(latest.wholeUntil, latest.revision)}`),
         )
       }
-      for (const problem of problems) terminal.err(plainLine(problem))
+      for (const problem of new Set(problems)) terminal.err(plainLine(problem))
+      for (const { cluster, verdict } of clusters) {
+        const others = verdict.problems.filter(
+          ({ code, message }) => code !== 'backup-damaged' && !verdict.summary.includes(message),
+        )
+        for (const line of [
+          '',
+          `Could ${cluster} be recovered from its backups? ${verdict.summary}`,
+          ...others.map(({ message }) => `  ${message}`),
+        ])
+          terminal.out(plainLine(line))
+      }
     }
-    return problems.length === 0 ? exitCodes.done : exitCodes.failed
+    return problems.length === 0 && !isFaulty ? exitCodes.done : exitCodes.failed
   },
 }
+
+const faults = new Set(['backup-missing', 'backup-gap', 'backup-drill-failed'])
 
 const continuousText = (wholeUntil: string, revision: number): string =>
   wholeUntil === ''

@@ -261,6 +261,24 @@ tests:
               labels: '{alertname="QuorateChangesBehind", severity="warning", cluster="prod", place="never"}',
               value: 1,
             }
+  - name: a recovery is in doubt, and one of two destinations is dead
+    interval: 1m
+    input_series:
+      - { series: 'quorate_worker_ready{instance="a"}', values: '1x130' }
+      - { series: 'quorate_cluster_recoverable{cluster="prod", answer="yes"}', values: '0x130' }
+      - { series: 'quorate_cluster_recoverable{cluster="test", answer="yes"}', values: '1x130' }
+      - { series: 'quorate_cluster_recoverable{cluster="test", answer="no"}', values: '0x130' }
+      - { series: 'quorate_cluster_destination_ok{cluster="test", place="@offsite"}', values: '0x130' }
+      - { series: 'quorate_cluster_destination_ok{cluster="test", place="h4"}', values: '1x130' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2h
+        exp_samples:
+          - { labels: '{alertname="QuorateRecoveryInDoubt", cluster="prod", severity="critical"}', value: 1 }
+          - {
+              labels: '{alertname="QuorateDestinationBehind", cluster="test", place="@offsite", severity="warning"}',
+              value: 1,
+            }
   - name: one of two schedules has missed its time
     interval: 1m
     input_series:

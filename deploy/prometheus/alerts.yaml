@@ -96,6 +96,22 @@ groups:
           summary: There is no known successful backup of {{ $labels.cluster }}.
           action: Run `quorate run etcd-backup --cluster {{ $labels.cluster }}` and schedule it.
 
+      - alert: QuorateRecoveryInDoubt
+        expr: min by (cluster) (quorate_cluster_recoverable{answer="yes"}) == 0
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: The backups of {{ $labels.cluster }} may not be enough to recover it.
+          action: Run `quorate backups {{ $labels.cluster }}`, which says why.
+
+      - alert: QuorateDestinationBehind
+        expr: min by (cluster, place) (quorate_cluster_destination_ok) == 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The destination {{ $labels.place }} lacks the newest backup of {{ $labels.cluster }}, or cannot be read.
+          action: Run `quorate backups {{ $labels.cluster }}`, which says why.
+
       - alert: QuorateChangesBehind
         expr: >-
           min by (cluster, place) (quorate_cluster_changes_lag_seconds) > 60

@@ -13,7 +13,6 @@ export const etcd = {
       'the whole cluster': 'etcd-restore-to-time',
       'to a snapshot file': 'etcd-export-snapshot',
     },
-    backupFindings: ['writes-lost', 'backup-lags', 'work-host-unusable'],
     consoleInputs: { hash: false, backups: true },
     // Source: https://github.com/etcd-io/etcd/blob/main/contrib/mixin/alerts/alerts.libsonnet.
     alerts: {

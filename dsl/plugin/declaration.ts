@@ -22,8 +22,6 @@ export interface SystemDeclaration {
   readonly runbooks: { readonly inspect: string; readonly backup?: string; readonly drill?: string }
   /** Runbooks with the inputs `time` and `timeline`, least disruptive first, by the name of what they restore. */
   readonly restores?: Readonly<Record<string, string>>
-  /** The codes of the findings that put a recovery from the latest backup in doubt. */
-  readonly backupFindings?: readonly string[]
   /** The inputs with which the console starts `inspect`. */
   readonly consoleInputs: Values
   readonly alerts?: StandardAlerts

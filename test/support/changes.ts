@@ -2,7 +2,8 @@ import { clusterNamed } from '../../activities/common/look-up.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { createEnvironment } from '../../activities/environment.ts'
-import { backUpContinuously } from '../../activities/etcd/backup/continuous/continuous.ts'
+import { keepBackups } from '../../activities/etcd/backup/verdict/watch.ts'
+import type { BackupVerdict } from '../../views/backup-verdict.ts'
 import { allKeys } from '../../activities/etcd/access/client/keyspace.ts'
 import { withScratchEtcd } from '../../activities/etcd/access/temporary/scratch.ts'
 import { readWholeTimes } from '../../worker/steps/continuous-backup.ts'
@@ -12,21 +13,34 @@ import type { World } from './world.ts'
 import type { CompleteUntilTimes } from '../../activities/engine/action/background.ts'
 
 /** Runs the continuous backup of `demo` to h2 without Temporal. Problems are appended to `told`. */
-export function startFollower(at: LabActions, told: string[] = [], inventory = () => at.inventory()) {
+export function startFollower(
+  at: LabActions,
+  told: string[] = [],
+  inventory = () => at.inventory(),
+  watchEveryMs = 3_600_000,
+) {
   const environment = createEnvironment({ loadInventory: async () => inventory(), record: unrecorded })
   const end = new AbortController()
   let whole: CompleteUntilTimes = {}
-  const ended = backUpContinuously('demo', {
-    environment,
-    signal: end.signal,
-    onProgress: (times) => (whole = times),
-    raise: (_problem, text) => told.includes(text) || told.push(text),
-    resolve: () => undefined,
-    isAlone: () => true,
-    isLocked: async () => false,
-    takeSnapshot: () => at.act('etcd.backup').then(() => true),
-  })
+  const verdicts: BackupVerdict[] = []
+  const ended = keepBackups(
+    'demo',
+    {
+      environment,
+      signal: end.signal,
+      onProgress: (times) => (whole = times),
+      raise: (_problem, text) => told.includes(text) || told.push(text),
+      onVerdict: (verdict) => verdicts.push(verdict),
+      openProblems: () => [],
+      resolve: () => undefined,
+      isAlone: () => true,
+      isLocked: async () => false,
+      takeSnapshot: () => at.act('etcd.backup').then(() => true),
+    },
+    watchEveryMs,
+  )
   return {
+    verdicts,
     untilWhole: (nowMs = Date.now()) => until('the backup to be whole', () => (whole['h2'] ?? 0) > nowMs),
     async stop() {
       end.abort()

@@ -154,6 +154,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'etcd/applications/clients',
     'etcd/backup/snapshots',
     'etcd/backup/continuous',
+    'etcd/backup/verdict',
     'etcd/backup/history',
     'kubernetes',
     'etcd/diagnosis/start',

@@ -154,7 +154,9 @@ export class Gate {
     const { backup: runbook = '' } = systemOf(own(inventory.clusters, cluster)).runbooks
     const target = targetOf({ runbook, clusters: [cluster] }, inventory)
     const permission = permit(policy, { standing: 'continuous-backup', ability: 'run', target }, inventory)
-    if (!permission.ok) this.#require(false, permission.why.replace(/\.$/, ''))
+    // Otherwise the activity only checks the backups, and a backup that it starts is admitted like any run.
+    const isContinuous = own(inventory.clusters, cluster)?.backup?.continuous !== undefined
+    if (isContinuous && !permission.ok) this.#require(false, permission.why.replace(/\.$/, ''))
     this.#require(
       currentExecution().workflowId === continuousBackupId(cluster),
       'it does not belong to the continuous backup workflow',

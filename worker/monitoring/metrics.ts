@@ -8,6 +8,7 @@ import { defaultKind } from '../../dsl/systems.ts'
 import { endpointsOf } from '../../dsl/inventory/sections.ts'
 import type { CompleteUntilTimes } from '../../activities/engine/action/background.ts'
 import type { ScheduleHealth } from './missed-schedules.ts'
+import { verdictInFigures } from './verdict-figures.ts'
 
 export type WorkerMetrics = Awaited<ReturnType<typeof createWorkerMetrics>>
 
@@ -17,7 +18,7 @@ export interface GaugedState {
   readonly clusters: readonly Cluster[]
   readonly facts: readonly UpkeepFact[] | undefined
   readonly runs: readonly OpenRunSeen[] | undefined
-  /** For each cluster with a continuous backup, the time up to which each destination is complete. */
+  /** For each cluster, the time up to which each destination is complete, and the figures of the verdict. */
   readonly changes?: ReadonlyMap<string, CompleteUntilTimes> | undefined
   readonly schedules?: readonly ScheduleHealth[] | undefined
   readonly breakGlass: boolean
@@ -96,6 +97,29 @@ export async function createWorkerMetrics() {
     'cluster',
     'place',
   )
+  const recoverable = gauge(
+    'cluster_recoverable',
+    '1 for the answer to whether the backups would recover the cluster.',
+    'cluster',
+    'answer',
+  )
+  const loss = gauge(
+    'cluster_recovery_loss_seconds',
+    'Period whose writes that recovery would have lost at the last check.',
+    'cluster',
+  )
+  const placeAge = gauge(
+    'cluster_destination_age_seconds',
+    'Age of the newest intact snapshot in a destination.',
+    'cluster',
+    'place',
+  )
+  const placeOk = gauge(
+    'cluster_destination_ok',
+    '1 if a destination can be read and has the newest backup.',
+    'cluster',
+    'place',
+  )
   const overdue = gauge(
     'schedule_overdue_seconds',
     'Time since a schedule first missed its time, or 0.',
@@ -129,6 +153,17 @@ export async function createWorkerMetrics() {
         const wholeMs = state.changes?.get(name)?.[place]
         if (wholeMs !== undefined) lag.set({ cluster: name, place }, Math.max(0, nowMs - wholeMs) / 1000)
       }
+    for (const { name } of clusters) {
+      const verdict = verdictInFigures(state.changes?.get(name) ?? {}, nowMs)
+      if (!verdict) continue
+      for (const answer of ['yes', 'doubt', 'no'])
+        recoverable.set({ cluster: name, answer }, Number(answer === verdict.answer))
+      if (verdict.lossMs !== undefined) loss.set({ cluster: name }, verdict.lossMs / 1000)
+      for (const { place, isCurrent, takenMs } of verdict.destinations) {
+        placeOk.set({ cluster: name, place }, isCurrent)
+        if (takenMs !== undefined) placeAge.set({ cluster: name, place }, Math.max(0, nowMs - takenMs) / 1000)
+      }
+    }
     const names = new Set(clusters.map(({ name }) => name))
     for (const { kind, cluster: name, atMs, endsMs } of facts?.filter((one) => names.has(one.cluster)) ??
       []) {

@@ -7,7 +7,7 @@ import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { withResponseTimeout } from './answer-within.ts'
 import type { Configuration, WorkerAddress } from '../settings/configuration.ts'
-import { continuousClusters, readWholeTimes } from '../steps/continuous-backup.ts'
+import { watchedClusters, readWholeTimes } from '../steps/continuous-backup.ts'
 import { followRecord, type RecordFollower } from '../record/follow-record.ts'
 import { keepChecking, readiness, type WorkerHealth } from './health.ts'
 import { servePaths, type ListenerAnswer } from './listen.ts'
@@ -66,7 +66,7 @@ export async function startWatching(
       openRuns = sparingly(() => readOpenRuns(client, taskQueue))
       const timesOf = async (name: string) => [name, await readWholeTimes(client, name)] as const
       wholeTimes = sparingly(
-        async () => new Map(await collect(inOrder(continuousClusters(clusters), 16, timesOf))),
+        async () => new Map(await collect(inOrder(watchedClusters(clusters), 16, timesOf))),
       )
       const checks = {
         temporal: () => client.workflowService.describeNamespace({ namespace }),

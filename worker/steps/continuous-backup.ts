@@ -12,23 +12,27 @@ import { keepRepeating } from '../repeat.ts'
 import type { CompleteUntilTimes } from '../../activities/engine/action/background.ts'
 import { systemOf } from '../../dsl/systems.ts'
 import { own } from '../../dsl/util/json.ts'
+import { pluginOf } from '../../activities/environment.ts'
 
 /** Starts and monitors the continuous backup workflows. */
 
-export const continuousClusters = (clusters: readonly Cluster[]): readonly string[] =>
-  clusters.filter(({ backup }) => backup?.continuous).map(({ name }) => name)
+/** Returns the clusters whose backups a worker looks after. */
+export const watchedClusters = (clusters: readonly Cluster[]): readonly string[] =>
+  clusters
+    .filter((cluster) => cluster.backup?.continuous ?? pluginOf(cluster)?.keepBackups)
+    .map(({ name }) => name)
 
 const startEveryMs = 60_000
 
 /**
- * Starts a workflow for each cluster that has a continuous backup, and restarts it if it is terminated. `isRunning`
+ * Starts a workflow for each cluster that can have backups, and restarts it if it is terminated. `isRunning`
  * returns true if this worker is running the cluster's backup, which implies that its workflow exists.
  */
 export function keepContinuousBackups(parts: WorkerParts, isRunning: (cluster: string) => boolean) {
   const { client, taskQueue, heartbeatTimeoutMs, environment, say } = parts
   let [started, startedMs] = ['', 0]
   const start = async (signal: AbortSignal): Promise<void> => {
-    const wanted = continuousClusters(Object.values((await environment.inventory()).clusters))
+    const wanted = watchedClusters(Object.values((await environment.inventory()).clusters))
     if (wanted.join() === started && Date.now() - startedMs <= startEveryMs) return
     for (const cluster of wanted.filter((name) => !isRunning(name)))
       await client.withAbortSignal(AbortSignal.any([signal]), () =>

@@ -14,6 +14,7 @@ import { notifyChannels } from '../notifications/notify.ts'
 import type { CompleteUntilTimes, ContinuousPorts } from '../../activities/engine/action/background.ts'
 import { pluginOf } from '../../activities/environment.ts'
 import { own } from '../../dsl/util/json.ts'
+import { verdictFigures } from '../monitoring/verdict-figures.ts'
 
 /** One attempt of the `quorate.changes` activity. */
 interface Assignment {
@@ -27,6 +28,7 @@ interface Follower {
   assignment: Assignment
   readonly stop: AbortController
   whole: CompleteUntilTimes
+  verdict: Readonly<Record<string, number>>
   /** The unresolved problems, and when each was raised. */
   readonly problems: Map<string, number>
 }
@@ -37,7 +39,7 @@ interface Follower {
 const problemPrefix = 'problem:'
 
 /**
- * The continuous backups running on a worker. Each backup is an asynchronously completed Temporal activity, so it does
+ * The continuous backups, and the watch over the backups of all other clusters, running on a worker. Each backup is an asynchronously completed Temporal activity, so it does
  * not use an activity slot that steps need. A backup stops only when Temporal reports that the attempt is over.
  * Source: https://docs.temporal.io/activity-execution#asynchronous-activity-completion.
  */
@@ -66,7 +68,13 @@ export class Followers {
     else {
       const told = Object.entries(timesIn(heartbeatDetails))
       const problems = new Map(told.filter(([key]) => key.startsWith(problemPrefix)))
-      const follower = { assignment, stop: new AbortController(), whole: {}, problems }
+      const follower = {
+        assignment,
+        stop: new AbortController(),
+        whole: {},
+        verdict: Object.fromEntries(told.filter(([key]) => key.startsWith('taken:'))),
+        problems,
+      }
       this.#running.set(cluster, follower)
       const ended = this.#outside(() => this.#follow(cluster, follower)).finally(() =>
         this.#ends.delete(ended),
@@ -90,6 +98,8 @@ export class Followers {
       environment: { ...environment, inventory: () => this.#readInventory() },
       signal,
       onProgress: (whole) => (follower.whole = whole),
+      onVerdict: (verdict) => (follower.verdict = verdictFigures(verdict, follower.verdict)),
+      openProblems: () => [...follower.problems.keys()].map((key) => key.slice(problemPrefix.length)),
       raise: (problem, text) => this.#tell(cluster, follower, { problem, text, isOver: false }),
       resolve: (problem, text) => this.#tell(cluster, follower, { problem, text, isOver: true }),
       isAlone: () => Date.now() - follower.assignment.confirmedMs < follower.assignment.timeoutMs,
@@ -105,7 +115,7 @@ export class Followers {
       },
     )
     for (const key of error === undefined ? follower.problems.keys() : []) {
-      const text = `${cluster} no longer has a continuous backup.`
+      const text = `${cluster} is no longer in the inventory.`
       this.#tell(cluster, follower, { problem: key.slice(problemPrefix.length), text, isOver: true })
     }
     follower.stop.abort()
@@ -176,7 +186,7 @@ export class Followers {
 
 async function backUp(name: string, ports: ContinuousPorts): Promise<void> {
   const cluster = own((await ports.environment.inventory()).clusters, name)
-  const follow = pluginOf(cluster)?.backUpContinuously
+  const follow = pluginOf(cluster)?.keepBackups
   if (follow) await follow(name, ports)
   else if (cluster?.backup?.continuous)
     throw new Error(
@@ -190,4 +200,8 @@ interface Telling {
   readonly isOver: boolean
 }
 
-const detailsOf = ({ whole, problems }: Follower) => ({ ...whole, ...Object.fromEntries(problems) })
+const detailsOf = ({ whole, verdict, problems }: Follower) => ({
+  ...whole,
+  ...verdict,
+  ...Object.fromEntries(problems),
+})

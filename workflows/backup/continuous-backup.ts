@@ -3,8 +3,8 @@ import { proxyActivities } from '@temporalio/workflow'
 type ChangeActivities = { readonly 'quorate.changes': (cluster: string) => Promise<void> }
 
 /**
- * Keeps a cluster's continuous backup running on one worker, and reassigns it if that worker dies. The resume position
- * is stored in the backup itself, so the workflow history never grows. Finishes when the backup is removed from the
+ * Keeps the watch over a cluster's backups, and its continuous backup, running on one worker, and reassigns it if that worker dies. The resume position
+ * is stored in the backup itself, so the workflow history never grows. Finishes when the cluster is removed from the
  * inventory.
  */
 export async function quorateContinuousBackup(cluster: string, heartbeatTimeoutMs: number): Promise<void> {

@@ -48,6 +48,8 @@ export interface ActionContext extends SystemClients {
   readonly overrides?: readonly Override[]
   /** Set in a run that 0.4.0 or earlier started. Its scripts go on after a failed command, unless they say otherwise. */
   readonly lenientScripts?: true
+  /** Set in a plan, and wherever else nothing may be written. */
+  readonly isReadOnly?: boolean
   /** The timeout of this attempt. */
   readonly timeoutMs: number
   readonly inventory: Inventory

@@ -1,6 +1,7 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { Availability } from '../../../views/availability.ts'
 import type { Environment } from './environment.ts'
+import type { BackupVerdict } from '../../../views/backup-verdict.ts'
 
 /**
  * The time up to which each destination has stored every change, keyed by host. A destination is omitted until its
@@ -13,6 +14,10 @@ export interface ContinuousPorts {
   readonly signal: AbortSignal
   /** Called every second. */
   onProgress(whole: CompleteUntilTimes): void
+  /** Called after each look at the backups. */
+  onVerdict(verdict: BackupVerdict): void
+  /** The problems that have been raised and not resolved, also by another worker. */
+  openProblems(): readonly string[]
   /** Called repeatedly while a problem persists. `problem` is a key that is unique within the cluster. */
   raise(problem: string, text: string): void
   /** True while a run holds the cluster's lock. */

@@ -4,6 +4,7 @@ import type { Action } from './action.ts'
 import type { ContinuousPorts, ProbeOptions, RunningProbe } from './background.ts'
 import type { Environment, SystemConnections } from './environment.ts'
 import type { ClusterKind } from './kind.ts'
+import type { BackupVerdict } from '../../../views/backup-verdict.ts'
 
 /** The worker's part of a plugin. docs/explanation/design.md lists the parts that are loaded elsewhere. */
 export interface Plugin {
@@ -20,7 +21,13 @@ export interface Plugin {
   readonly places?: MemberPlaces
   /** Measures availability during a run. */
   readonly startProbe?: (options: ProbeOptions) => RunningProbe
-  readonly backUpContinuously?: (cluster: string, ports: ContinuousPorts) => Promise<void>
+  /** Watches over a cluster's backups, and runs its continuous backup, until the cluster leaves the inventory. */
+  readonly keepBackups?: (cluster: string, ports: ContinuousPorts) => Promise<void>
+  readonly judgeBackups?: (
+    environment: Environment,
+    cluster: string,
+    signal: AbortSignal,
+  ) => Promise<BackupVerdict>
 }
 
 export interface InventoryCheck {

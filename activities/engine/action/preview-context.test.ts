@@ -25,7 +25,13 @@ function spied() {
       return {}
     },
   })
-  const cluster: EtcdCluster = { name: 'c', hosts: ['h1'], get: async () => '', endpoint: () => endpoint }
+  const cluster: EtcdCluster = {
+    name: 'c',
+    hosts: ['h1'],
+    get: async () => '',
+    readDate: async () => 0,
+    endpoint: () => endpoint,
+  }
   const record = changeRecord()
   return {
     reached,

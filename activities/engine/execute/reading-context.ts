@@ -46,6 +46,7 @@ export async function createReadingContext(
     timeoutMs,
     inventory,
     signal,
+    isReadOnly: true,
     progress: () => undefined,
     program: async (program) =>
       program.reads

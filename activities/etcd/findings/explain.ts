@@ -1,5 +1,6 @@
 import { ofAnswers } from './answers.ts'
 import type { Evidence } from './finding.ts'
+import { ofBackups, ofBuckets } from './backups.ts'
 import { ofHistory } from './history.ts'
 import { ofHosts } from './hosts.ts'
 import { ofInventory } from './inventory.ts'
@@ -14,6 +15,7 @@ import { ofManaged } from './managed.ts'
 /** All finding codes, grouped by their heading in the docs. Never rename a code. */
 export const groups = {
   History: ofHistory,
+  Backups: { ...ofBackups, ...ofBuckets },
   Quorum: ofQuorum,
   'Members that are down': ofDownMembers,
   'Membership and data': ofMembership,
@@ -28,6 +30,8 @@ export const groups = {
 
 const messages = {
   ...ofHistory,
+  ...ofBackups,
+  ...ofBuckets,
   ...ofQuorum,
   ...ofDownMembers,
   ...ofMembership,

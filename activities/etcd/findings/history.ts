@@ -17,24 +17,7 @@ type LostWrites = {
   readonly managedBy?: string | undefined
 }
 
-const toEncrypt = 'Set backup.recipients in the inventory, or `unencrypted: true` next to `s3`.'
-
 export const ofHistory = {
-  'backup-lags': message(
-    'The cluster is serving, but its continuous backup is more than a minute behind, or has not started.',
-    ({ destination, until }: Record<'destination' | 'until', string>) =>
-      `The continuous backup in ${destination} ${until ? `is only complete up to ${until}` : 'has no changes from this cluster'}. Check that a worker is running and can write there. Its log has the reason.`,
-  ),
-  'bucket-withheld': message(
-    'A bucket has neither `recipients` nor `unencrypted: true`, and the cluster has never used it.',
-    ({ destination }: Record<'destination', string>) =>
-      `Nothing is uploaded to ${destination}, because it would not be encrypted. Backups go to the other destinations, or to the hosts. ${toEncrypt}`,
-  ),
-  'bucket-unencrypted': message(
-    'A bucket in use has neither `recipients` nor `unencrypted: true`.',
-    ({ destination }: Record<'destination', string>) =>
-      `The backups in ${destination} are not encrypted, so whoever can read the bucket can read every key and value. ${toEncrypt}`,
-  ),
   'writes-lost': message(
     'The cluster serves an older or different history than it is known to have had, and no recorded restore explains that.',
     ({ cluster, served, newer, unmounted, unseen, aside, restorable, overtaken, managedBy }: LostWrites) =>

@@ -46,6 +46,7 @@ const clauses = {
   'etcd-readdress': 'update the addresses with etcd-readdress',
   'etcd-renew-certificates':
     'replace the certificates with etcd-renew-certificates. DIRECTORY must contain one subdirectory of new files for each host',
+  'etcd-backup': 'take a new backup with etcd-backup',
   'etcd-maintenance': 'run etcd-maintenance',
   'etcd-reconfigure': 'set quota-backend-bytes on every member with etcd-reconfigure',
   'etcd-rolling-upgrade': 'upgrade with etcd-rolling-upgrade',

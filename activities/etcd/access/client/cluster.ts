@@ -13,6 +13,8 @@ export interface EtcdCluster {
   endpoint(host: string): EtcdEndpoint
   /** Sends an HTTP `GET` to the member on this host and returns the response body. Throws on timeout. */
   get(host: string, url: string, options?: CallOptions): Promise<string>
+  /** Like `get`, but returns the time in the response, in Unix milliseconds, or NaN. */
+  readDate(host: string, url: string, options?: CallOptions): Promise<number>
 }
 
 /**

@@ -12,6 +12,8 @@ import { urlParts, type MemberDialer } from './way.ts'
 export interface Pages {
   /** Sends a `GET` request and returns the response body. Rejects with `TimeoutError` on timeout. */
   get(url: string, options?: CallOptions): Promise<string>
+  /** Returns the `Date` header of the response in Unix milliseconds, or NaN. */
+  readDate(url: string, options?: CallOptions): Promise<number>
   close(): void
 }
 
@@ -33,7 +35,7 @@ export function createPages(
   const ask = async (url: string, { timeoutMs = timeouts.read, signal }: CallOptions, again: boolean) => {
     const material = secure ? await tls?.() : undefined
     const { pathname, search } = new URL(url)
-    return new Promise<string>((resolve, reject) => {
+    return new Promise<{ body: string; date: string }>((resolve, reject) => {
       let timer: NodeJS.Timeout | undefined
       // The agent calls this synchronously, and only if it has no open connection.
       Reflect.set(
@@ -63,11 +65,17 @@ export function createPages(
           else parts.push(part)
         })
         response.on('error', reject)
-        response.once('end', () => resolve(Buffer.concat(parts).toString()))
+        response.once('end', () =>
+          resolve({ body: Buffer.concat(parts).toString(), date: response.headers.date ?? '' }),
+        )
       })
     })
   }
-  return { get: (url, options = {}) => ask(url, options, true), close: () => agent.destroy() }
+  return {
+    get: async (url, options = {}) => (await ask(url, options, true)).body,
+    readDate: async (url, options = {}) => Date.parse((await ask(url, options, true)).date),
+    close: () => agent.destroy(),
+  }
 }
 
 const mostBytes = 16 * 1024 * 1024

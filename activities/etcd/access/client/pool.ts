@@ -80,6 +80,7 @@ function etcdCluster(
     name: cluster.name,
     hosts: hostsOf(cluster),
     get,
+    readDate: (host, url, options) => portAt(host, url).pages.readDate(url, options),
     endpoint(host) {
       const layout = layoutOn(cluster, host)
       const url = clientUrl(layout)

@@ -8,6 +8,7 @@ export function previewCluster(cluster: EtcdCluster, record: ChangeRecord): Etcd
     name: cluster.name,
     hosts: cluster.hosts,
     get: (host, url, options) => cluster.get(host, url, options),
+    readDate: (host, url, options) => cluster.readDate(host, url, options),
     endpoint: (host) => previewEndpoint(cluster.endpoint(host), record),
   }
 }

@@ -1,8 +1,14 @@
 import { unzipSync, zipSync } from 'fflate'
-import { ActionError } from '../../../common/failure.ts'
 import { inOrder } from '../../../common/in-order.ts'
 import { pathIn, readWhole, type StoredFiles } from '../snapshots/files.ts'
-import { byBeginning, type ChangeSegment, maxSegmentBytes, segmentName, parseSegmentName } from './piece.ts'
+import {
+  byBeginning,
+  DamagedSegment,
+  type ChangeSegment,
+  maxSegmentBytes,
+  segmentName,
+  parseSegmentName,
+} from './piece.ts'
 import { sha256Of } from '../../../common/sha256.ts'
 
 /** An archive is a zip file of segments exactly as they were stored, so merging segments needs no decryption key. */
@@ -59,7 +65,9 @@ export function dueForMerging(
   }
   return runs.filter(
     ([first, ...others]) =>
-      first && others.length > 0 && (others.length >= leastPieces || nowMs - first.wholeMs > longestWaitMs),
+      first &&
+      others.length > 0 &&
+      (others.length >= leastPieces || Math.abs(nowMs - first.wholeMs) > longestWaitMs),
   )
 }
 
@@ -73,7 +81,7 @@ export async function mergeSegments(
     const path = pathIn(directory, piece.name)
     const bytes = await readWhole(files, path, maxSegmentBytes)
     if (sha256Of(bytes).startsWith(piece.digest)) return { piece, bytes }
-    throw new ActionError(`${files.label(path)} is damaged: it was modified after it was written.`)
+    throw new DamagedSegment(files, path, 'it was modified after it was written')
   }
   let [batch, size]: [StoredSegment[], number] = [[], 0]
   const flush = async (): Promise<void> => {

@@ -8,7 +8,9 @@ import type { BackupManifest } from '../snapshots/manifest.ts'
 import type { BackupLocation } from '../snapshots/destinations.ts'
 import { openArchive, uncovered } from './archive.ts'
 import {
+  BrokenChain,
   byBeginning,
+  DamagedSegment,
   decodeSegment,
   eventsFingerprint,
   maxSegmentBytes,
@@ -17,6 +19,8 @@ import {
   type SegmentContent,
   parseSegmentName,
 } from './piece.ts'
+import { type CheckingContext, recordDefect } from '../snapshots/checks.ts'
+import { isFuture, type TimeLabel } from './time-order.ts'
 
 /**
  * A chain is a directory holding the segments of one unbroken history. The cluster ID cannot identify a history,
@@ -96,8 +100,18 @@ export type ChainBase = Pick<BackupManifest, 'clusterId' | 'revision' | 'takenAt
 export const mayContinue = ({ clusterId, startMs, from }: Chain, manifest: ChainBase): boolean =>
   clusterId === manifest.clusterId && startMs <= Date.parse(manifest.endedAt) && from <= revisionOf(manifest)
 
-/** Thrown when a segment is missing, is damaged or conflicts with another. */
-export class BrokenChain extends ActionError {}
+/** Records the damage if an error is about a damaged segment. */
+export async function recordIfDamaged(
+  context: CheckingContext,
+  cluster: string,
+  host: string,
+  error: unknown,
+) {
+  if (!(error instanceof DamagedSegment)) return
+  const parts = error.path.split('/')
+  const [directory, file] = [parts.slice(0, -3).join('/'), parts.slice(-3).join('/')]
+  await recordDefect(context, { host, directory }, { cluster, file, result: 'damaged', why: error.message })
+}
 
 /** Returns the segments up to the first gap after a revision, and a description of that gap. */
 export function unbroken(
@@ -113,6 +127,43 @@ export function unbroken(
   return { pieces }
 }
 
+/**
+ * Checks whether the segments that end at or after a snapshot belong to its history, and have not been pruned.
+ * `sinceMs` is the start of the period for which changes are kept.
+ */
+export const continuesSnapshot = (
+  pieces: readonly ChangeSegment[],
+  manifest: ChainBase,
+  sinceMs: number,
+): boolean =>
+  pieces.some(({ wholeMs }) => wholeMs >= begunMs(manifest)) &&
+  (begunMs(manifest) >= sinceMs || unbroken(pieces, revisionOf(manifest)).pieces.length > 0)
+
+/** Returns how far the segments lead from a revision, by their names. `wholeMs` is 0 if no time is known. */
+export function segmentsReach(listed: readonly ChangeSegment[], after: number, nowMs: number) {
+  const { pieces, hole } = unbroken(listed, after)
+  // The time is that of the highest revision, because an earlier label can be from a clock that was ahead.
+  const [end] = labelsOf(pieces, nowMs)
+    .filter(({ ms }) => !isFuture(ms, nowMs))
+    .toSorted((a, b) => b.position - a.position || b.ms - a.ms)
+  return {
+    revision: pieces.reduce((most, { last }) => Math.max(most, last), after),
+    wholeMs: end?.ms ?? 0,
+    hole,
+  }
+}
+
+export const endLabelOf = (snapshot: ChainBase): TimeLabel => ({
+  position: revisionOf(snapshot),
+  ms: Date.parse(snapshot.endedAt),
+})
+
+/** Returns the times in the names of segments. An empty segment from the future is ignored, because it dates no write. */
+export const labelsOf = (pieces: readonly ChangeSegment[], nowMs: number): readonly TimeLabel[] =>
+  pieces
+    .filter(({ first, last, wholeMs }) => first <= last || !isFuture(wholeMs, nowMs))
+    .map(({ last, wholeMs }) => ({ position: last, ms: wholeMs }))
+
 export interface ChainReading {
   readonly cluster: Pick<Cluster, 'name' | 'backup'>
   readonly files: StoredFiles
@@ -125,7 +176,10 @@ export interface ChainReading {
 
 const comparedRevisions = 100_000
 
-type TimedContent = SegmentContent & Pick<ChangeSegment, 'wholeMs'>
+interface TimedContent extends SegmentContent, Pick<ChangeSegment, 'wholeMs'> {
+  /** The segments of the archive that has just been opened. Their names are not in the listing. */
+  readonly unpacked: readonly ChangeSegment[]
+}
 
 /**
  * Yields each revision after a snapshot exactly once, in order, one segment at a time. Segments overlap if the
@@ -135,7 +189,7 @@ export async function* readChain(reading: ChainReading): AsyncGenerator<TimedCon
   const { files, directory } = reading
   const marks = new Map<number, string>()
   let reached = reading.after
-  for await (const { path, piece, content, nextFirst } of readPieces(reading, () => reached)) {
+  for await (const { path, piece, content, nextFirst, unpacked } of readPieces(reading, () => reached)) {
     if (piece.first > reached + 1)
       throw new BrokenChain(`In ${files.label(directory)}, ${unbroken([piece], reached).hole}.`)
     for (const { revision, events } of content.revisions) {
@@ -149,7 +203,7 @@ export async function* readChain(reading: ChainReading): AsyncGenerator<TimedCon
     }
     const revisions = content.revisions.filter(({ revision }) => revision > reached)
     reached = Math.max(reached, piece.last)
-    yield { revisions, leases: content.leases, wholeMs: piece.wholeMs }
+    yield { revisions, leases: content.leases, wholeMs: piece.wholeMs, unpacked }
   }
 }
 
@@ -162,7 +216,7 @@ async function* readPieces(
   reached: () => number,
 ) {
   let decrypting: Promise<Transform> | undefined
-  const damaged = (path: string, why: string) => new BrokenChain(`${files.label(path)} is damaged: ${why}.`)
+  const damaged = (path: string, why: string) => new DamagedSegment(files, path, why)
   const fetch = async (piece: ChangeSegment) => {
     if (piece.first > piece.last) return [{ piece, bytes: Buffer.alloc(0) }]
     const path = pathIn(directory, piece.name)
@@ -181,12 +235,13 @@ async function* readPieces(
     try {
       for await (const inside of inOrder(pieces, 4, fetch)) {
         const path = pathIn(directory, pieces[at]?.name ?? '')
+        const unpacked = pieces[at]?.isArchive ? inside.map(({ piece }) => piece) : []
         for (const [inner, { piece, bytes }] of inside.entries()) {
           if (piece.last < reached() && pieces[at]?.isArchive) continue
           const content = await decode(path, piece, bytes)
           if (typeof content === 'string') throw damaged(path, content)
           const following = [inside[inner + 1]?.piece, pieces[at + 1]].map((next) => next?.first ?? Infinity)
-          yield { path, piece, content, nextFirst: Math.min(...following) }
+          yield { path, piece, content, nextFirst: Math.min(...following), unpacked: unpacked.splice(0) }
         }
         at++
       }

@@ -1,9 +1,10 @@
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../../common/failure.ts'
-import { filesAt, type DestinationContext } from '../snapshots/files.ts'
-import { BrokenChain, chainDestinations, readChangesUpTo, revisionOf } from './chain.ts'
-import type { SegmentContent } from './piece.ts'
+import { filesAt } from '../snapshots/files.ts'
+import { chainDestinations, readChangesUpTo, recordIfDamaged, revisionOf } from './chain.ts'
+import { BrokenChain, type SegmentContent } from './piece.ts'
 import { latest, listAfter, type RestorePoint } from './point.ts'
+import type { CheckingContext } from '../snapshots/checks.ts'
 
 /**
  * Yields the changes from a restore point's snapshot up to that point. If a segment is missing or damaged, calls
@@ -11,7 +12,7 @@ import { latest, listAfter, type RestorePoint } from './point.ts'
  * copy of the segment, throws an error. If `orEarlier` is set, stops at that segment instead of throwing.
  */
 export async function* changesOf(
-  context: DestinationContext,
+  context: CheckingContext,
   cluster: Cluster,
   point: RestorePoint,
   { orEarlier = false, onFault }: { orEarlier?: boolean; onFault?: (reached: RestorePoint) => void } = {},
@@ -23,8 +24,11 @@ export async function* changesOf(
   )
   let [after, wholeMs] = [revisionOf(base), Date.parse(point.takenAt)]
   let fault: ActionError | undefined
-  for (const place of [undefined, ...others])
+  const places = [undefined, ...others]
+  for (let left = places; left.length > 0;) {
+    const [[place], before] = [left, after]
     try {
+      left = left.slice(1)
       const directory = place
         ? (await listAfter(context, cluster, place, base, latest))?.reading.directory
         : point.changesPath
@@ -38,7 +42,11 @@ export async function* changesOf(
     } catch (error) {
       if (!(error instanceof ActionError)) throw error
       fault ??= error
+      await recordIfDamaged(context, cluster.name, place?.host ?? point.changesHost, error)
+      // A destination that has failed earlier may have what this one lacks.
+      if (after > before) left = places.filter((other) => other !== place)
     }
+  }
   if (!orEarlier || !(fault instanceof BrokenChain)) throw fault
   onFault?.(earlierPoint(point, after, wholeMs, fault.message))
 }

@@ -17,11 +17,14 @@ import {
   type FoundPoint,
   latest,
   type PointSearch,
-  type PointTarget,
   restorePoint,
   snapshotsBefore,
 } from './point.ts'
-import { findRanges } from './ranges.ts'
+import { ambiguousTimes, restorableRanges } from './ranges.ts'
+import { type Holdings, listHoldings } from './holdings.ts'
+import { isInSpans } from './time-order.ts'
+import { clocksDiffer, readClusterTime } from '../snapshots/clock.ts'
+import type { PointTarget } from './read-towards.ts'
 import { problemsOf } from '../../../common/problems.ts'
 
 export const targetInputs = {
@@ -62,33 +65,45 @@ export const backupPoint = defineAction({
   timeoutMs: 2 * 60 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async ({ cluster, verify, ...asked }, context) => {
-    const search = { ...asked, target: restoreTarget(asked), read: verify ? 'all' : 'end' } as const
-    return (await requirePoint(context, clusterNamed(context.inventory, cluster), search)).point
+    const named = clusterNamed(context.inventory, cluster)
+    const target = await readRestoreTarget(context, named, asked)
+    return (await requirePoint(context, named, { ...asked, target, read: verify ? 'all' : 'end' })).point
   },
 })
 
 /** Converts the `time` and `revision` inputs to a target. Throws `InputError` if they are invalid. */
-export function restoreTarget({ time, revision }: { time: string; revision: number }): PointTarget {
+export async function readRestoreTarget(
+  context: ActionContext,
+  cluster: Cluster,
+  { time, revision }: { time: string; revision: number },
+): Promise<PointTarget> {
   if (time !== '' && revision > 0) throw new InputError('Specify either a time or a revision, not both.')
   if (time === '') return revision > 0 ? { ...latest, revision } : latest
   const agoMs = parseDuration(time)
+  const { ms: nowMs, ownMs } = await readClusterTime(context, cluster)
   let timeMs: number
   try {
-    timeMs = agoMs === undefined ? parseMoment(time) : Date.now() - agoMs
+    timeMs = agoMs === undefined ? parseMoment(time) : nowMs - agoMs
   } catch (error) {
     throw new InputError(messageOf(error))
   }
-  if (timeMs > Date.now())
+  if (timeMs > Math.max(nowMs, ownMs ?? 0))
     throw new InputError(
-      `${time} is in the future. The current time is ${new Date().toISOString()}; check the time zone.`,
+      `${time} is in the future. The current time is ${new Date(nowMs).toISOString()}; check the time zone.`,
     )
-  return { ...latest, timeMs }
+  if (timeMs > nowMs)
+    throw new RefusedError(clocksDiffer(cluster, { ms: nowMs, ownMs: ownMs ?? nowMs }), {
+      code: 'state-unavailable',
+    })
+  return { ...latest, timeMs, nowMs }
 }
 
 interface Wanted extends PointSearch {
   readonly timeline: string
   readonly clusterId?: string
 }
+
+const mostUnmatched = 4
 
 /** Returns the restore point for a target. Throws `RefusedError` if the backups do not cover the target. */
 export async function requirePoint(
@@ -108,10 +123,29 @@ export async function requirePoint(
       ).join(' '),
       { code: 'no-backup' },
     )
+  const hold = () =>
+    listHoldings(
+      context,
+      cluster,
+      found,
+      found.backups.map(({ manifest }) => manifest),
+    )
+  const refuseAmbiguous = async (): Promise<never> => {
+    const why = `A clock was wrong around ${new Date(target.timeMs).toISOString()}, so the backups do not show which writes came before that time. Specify a revision instead.`
+    throw new RefusedError(`${why} ${describeAlternatives(cluster, await hold(), wanted)}`.trim(), {
+      code: 'state-unavailable',
+    })
+  }
   const [silent, passed] = [[...found.silent], [...found.unknown]]
   for (const [timeline, lastRevision] of timelinesFor(found, wanted)) {
+    if (
+      target.timeMs < Infinity &&
+      isInSpans(ambiguousTimes(await hold(), timeline, target.nowMs ?? Date.now()), target.timeMs)
+    )
+      await refuseAmbiguous()
     const within = { ...target, revision: Math.min(target.revision, lastRevision) }
     const own = found.backups.filter(({ manifest }) => found.lineage.timelineOf(manifest) === timeline)
+    let [short, unmatched]: [FoundPoint | undefined, number] = [undefined, 0]
     for (const snapshot of snapshotsBefore(own, within)) {
       if (silent.includes(snapshot.host)) continue
       const read = await attempt(() => findBackupDefect(context, snapshot))
@@ -124,11 +158,17 @@ export async function requirePoint(
       const find = () =>
         findPoint(context, cluster, { ...found, silent }, snapshot, { ...wanted, target: within })
       const reached = await findSettled(context, cluster, target, find)
+      if (reached.isAmbiguous) await refuseAmbiguous()
       const isExact = target.timeMs <= Date.parse(snapshot.manifest.endedAt)
       if (isExact || isReached(cluster, reached, target)) return warned(cluster.name, reached)
-      const { text, revision } = reached.point
+      short ??= reached
+      // If a clock was wrong, the changes may fit only an earlier snapshot.
+      if (reached.point.wholeUntil !== '' || !cluster.backup?.continuous || ++unmatched > mostUnmatched) break
+    }
+    if (short) {
+      const { text, revision } = short.point
       const nearest = `Nearest earlier restore point: ${text} To use it, specify revision ${revision}.`
-      const more = await describeAlternatives(context, cluster, found, wanted)
+      const more = describeAlternatives(cluster, await hold(), wanted)
       throw new RefusedError(`The backups do not contain that restore point. ${nearest} ${more}`.trim(), {
         code: 'state-unavailable',
       })
@@ -137,7 +177,7 @@ export async function requirePoint(
   const [live] = timelinesFor(found, wanted)
   const where = live && known.size > 1 ? ` in timeline ${live[0]}` : ''
   const what = `${cluster.name} has no intact backup${target === latest ? '' : ' from before that point'}${where}.`
-  const more = await describeAlternatives(context, cluster, found, wanted)
+  const more = describeAlternatives(cluster, await hold(), wanted)
   throw new RefusedError(problemsOf(what, more, passed).join(' '), { code: 'no-backup' })
 }
 
@@ -188,7 +228,7 @@ async function findSettled(
   find: () => Promise<FoundPoint>,
 ) {
   const { signal } = context
-  const untilMs = Date.now() + (cluster.backup?.continuous?.storeEveryMs ?? 0) + 5000
+  const untilMs = performance.now() + (cluster.backup?.continuous?.storeEveryMs ?? 0) + 5000
   for (;;) {
     const found = await find()
     const { point } = found
@@ -204,7 +244,7 @@ async function findSettled(
       const text = `${point.text} The cluster has had no writes since then.`
       return { ...found, isAtTarget: true, point: { ...point, wholeUntil, text } }
     }
-    if (!found.isUnbroken || Date.now() > untilMs) return found
+    if (!found.isUnbroken || performance.now() > untilMs) return found
     await sleep(1000, undefined, { signal })
   }
 }
@@ -215,13 +255,8 @@ function warned(cluster: string, found: FoundPoint): FoundPoint {
 }
 
 /** Describes the nearest restorable times, and the timelines that must be selected explicitly. */
-async function describeAlternatives(
-  context: ActionContext,
-  cluster: Cluster,
-  found: Repository,
-  { target, timeline }: Wanted,
-) {
-  const { ranges } = await findRanges(context, cluster, found)
+function describeAlternatives(cluster: Cluster, found: Holdings, { target, timeline }: Wanted) {
+  const ranges = restorableRanges(found, target.nowMs ?? Date.now())
   const isOwn = (id: string) => found.lineage.eras.some((era) => era.id === id)
   const usable = ranges.filter((range) => (timeline ? range.timeline === timeline : isOwn(range.timeline)))
   const before = Math.max(

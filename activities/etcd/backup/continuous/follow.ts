@@ -15,9 +15,10 @@ import {
   maxUncertaintyMs,
   noMark,
   type ChangeSegment,
+  spanName,
   type TimeSpan,
-  untimedName,
 } from './piece.ts'
+import type { ClusterTime } from '../snapshots/clock.ts'
 
 /** The last position in a chain that is known to be stored. */
 export interface ChainEnd extends Pick<ChangeSegment, 'last' | 'wholeMs' | 'mark'> {
@@ -39,6 +40,8 @@ export interface Following {
   readonly files: StoredFiles
   readonly encrypt: Transform | undefined
   readonly from: ChainEnd
+  /** Tells the time for labels. Durations are measured with the monotonic clock. */
+  readonly readTime: () => Promise<ClusterTime>
   readonly proof: Proof
   readonly storeEveryMs: number
   readonly anotherServes: () => Promise<boolean>
@@ -104,7 +107,10 @@ class Follower {
   #untimed: TimeSpan[] = []
   #revisions: ChangedRevision[] = []
   #bytes = 0
-  #receivedMs = Date.now()
+  /** The period that is marked as skewed, and the marks that are not stored yet. */
+  readonly #skewed: { span?: TimeSpan; readonly due: TimeSpan[] } = { due: [] }
+  #nowMs: number
+  #receivedMs = performance.now()
   #leases: Record<string, number> = {}
   readonly #knownLeases = new Set([noLease])
   #leaseQuestions = 0
@@ -115,6 +121,7 @@ class Follower {
     this.#signal = signal
     this.#end = following.from
     this.#proofs = [following.proof]
+    this.#nowMs = following.proof.answeredMs
     this.#settle()
   }
 
@@ -124,22 +131,34 @@ class Follower {
    */
   async receive(): Promise<never> {
     const { last, mark } = this.#end
-    for await (const revisions of this.#keyspace.watch(allKeys, mark === noMark ? last + 1 : last))
+    for await (const revisions of this.#keyspace.watch(allKeys, mark === noMark ? last + 1 : last)) {
+      const receivedMs = await this.#readTime()
       for (const revision of revisions) {
-        this.#take(revision)
+        this.#take(revision, receivedMs)
         if (this.#bytes > pieceBytes) await this.store()
-        this.#receivedMs = Date.now()
+        this.#receivedMs = performance.now()
       }
+    }
     throw new ActionError('The watch was closed.')
   }
 
-  #take(watched: WatchedRevision): void {
+  /** While two clocks contradict each other, marks the time by either of them, a minute in advance. */
+  async #readTime(): Promise<number> {
+    const { ms, ownMs } = await this.#following.readTime()
+    const { span, due } = this.#skewed
+    const [fromMs, untilMs] = [Math.min(ms, ownMs ?? ms), Math.max(ms, ownMs ?? ms)]
+    if (ownMs !== undefined && !(span && span.fromMs <= fromMs && untilMs <= span.untilMs))
+      due.push((this.#skewed.span = { fromMs: fromMs - maxUncertaintyMs, untilMs: untilMs + idleEveryMs }))
+    return (this.#nowMs = ms)
+  }
+
+  #take(watched: WatchedRevision, receivedMs: number): void {
     const [{ revision }, { last, mark, wholeMs }] = [watched, this.#end]
     const events = eventsOf(watched)
     if (revision === last ? eventsFingerprint(events) !== mark : revision !== last + 1)
       throw new HistoryDiffers(`The cluster and the backup have different changes at revision ${revision}.`)
     if (revision === last) return
-    const beforeMs = this.#proofs[0]?.answeredMs ?? Date.now()
+    const beforeMs = this.#proofs[0]?.answeredMs ?? receivedMs
     this.#revisions.push({ revision, afterMs: wholeMs, beforeMs, events })
     if (beforeMs - wholeMs > maxUncertaintyMs)
       this.#untimed = [
@@ -147,7 +166,7 @@ class Follower {
         { fromMs: wholeMs, untilMs: beforeMs },
       ]
     this.#end = { ...this.#end, last: revision }
-    this.#changedMs = Date.now()
+    this.#changedMs = receivedMs
     this.#settle()
     for (const { key, value, lease } of watched.events) {
       this.#bytes += key.length + value.length + 50
@@ -179,7 +198,7 @@ class Follower {
     const { anotherServes, onTrouble } = this.#following
     for (let failures = 0; ;) {
       await sleep(askEveryMs, undefined, { signal: this.#signal })
-      const askedMs = Date.now()
+      const [askedMs, sentMs] = [await this.#readTime(), performance.now()]
       const now = await this.#keyspace.now().catch(async (error: unknown) => {
         onTrouble(messageOf(error))
         if (++failures > 1 && (await anotherServes())) throw error
@@ -188,12 +207,12 @@ class Follower {
       failures = 0
       if (now.clusterId !== this.#end.chain.clusterId)
         throw new ActionError('The member has a different cluster ID.')
+      if (this.#proofs.length === 0) this.#receivedMs = sentMs
       if (this.#proofs.at(-1)?.revision !== now.revision)
-        this.#proofs.push({ askedMs, answeredMs: Date.now(), revision: now.revision })
+        this.#proofs.push({ askedMs, answeredMs: await this.#readTime(), revision: now.revision })
       if (this.#proofs.length > 100_000) this.#proofs.splice(-2, 1)
       this.#settle()
-      const sinceMs = Math.max(this.#proofs[0]?.askedMs ?? Infinity, this.#receivedMs)
-      if (!this.#isStoring && Date.now() - sinceMs > stalledMs)
+      if (!this.#isStoring && this.#proofs.length > 0 && performance.now() - this.#receivedMs > stalledMs)
         throw new WatchStalled('The watch is not delivering any changes.')
     }
   }
@@ -205,7 +224,7 @@ class Follower {
       // The timestamp in the name of the last non-empty segment predates the changes in that segment, so an empty
       // segment must follow.
       const isUnproven = this.#storedMs < this.#changedMs && this.#changedMs <= this.#end.wholeMs
-      await this.store({ alsoEmpty: isUnproven || Date.now() - this.#storedMs > idleEveryMs })
+      await this.store({ alsoEmpty: isUnproven || Math.abs(this.#nowMs - this.#storedMs) > idleEveryMs })
     }
   }
 
@@ -221,13 +240,16 @@ class Follower {
           mark: newest.events.length > mostMarkedEvents ? noMark : eventsFingerprint(newest.events),
         }
       const end = this.#end
-      const hasNews = end.wholeMs > Math.max(from.wholeMs, this.#storedMs)
+      const hasNews = end.wholeMs !== (this.#storedMs || from.wholeMs)
       if (this.#revisions.length > 0 || (alsoEmpty && hasNews)) {
         const changes = { revisions: this.#revisions, leases: this.#leases }
         ;[this.#revisions, this.#leases, this.#bytes, this.#hasFailed] = [[], {}, 0, true]
-        const untimed = this.#untimed.splice(0)
+        const spans = [
+          ...this.#untimed.splice(0).map((span) => spanName('untimed', span)),
+          ...this.#skewed.due.splice(0).map((span) => spanName('skewed', span)),
+        ]
         const { name, bytes } = await encodeSegment(end, changes, encrypt)
-        for (const span of untimed) await this.#put(untimedName(span), Buffer.alloc(0))
+        for (const span of spans) await this.#put(span, Buffer.alloc(0))
         await this.#put(name, bytes)
         ;[this.#storedMs, this.#hasFailed] = [end.wholeMs, false]
       }
@@ -241,11 +263,11 @@ class Follower {
    */
   async #put(name: string, bytes: Buffer): Promise<void> {
     const { files, onTrouble, signal } = this.#following
-    for (const beganMs = Date.now(); ;)
+    for (const beganMs = performance.now(); ;)
       try {
         this.#isStoring = true
         await files.put(pathIn(this.#end.chain.directory, name), bytes)
-        if (Date.now() - beganMs > 1000) this.#receivedMs = Date.now()
+        if (performance.now() - beganMs > 1000) this.#receivedMs = performance.now()
         this.#isStoring = false
         return
       } catch (error) {
@@ -255,6 +277,6 @@ class Follower {
   }
 }
 
-/** Returns a retry delay that grows the longer the failure has lasted. */
+/** Returns a retry delay that grows the longer the failure has lasted, by the monotonic clock. */
 export const retryPauseMs = (sinceMs: number): number =>
-  Math.min(30_000, 100 + (Date.now() - sinceMs) / 4) * (0.75 + Math.random() / 4)
+  Math.min(30_000, 100 + (performance.now() - sinceMs) / 4) * (0.75 + Math.random() / 4)

@@ -7,6 +7,8 @@ import type { Transform } from '../snapshots/age.ts'
 import { streamOf } from '../snapshots/unpack.ts'
 import type { WatchedRevision } from '../../access/client/watch.ts'
 import { sha256Of } from '../../../common/sha256.ts'
+import { ActionError } from '../../../common/failure.ts'
+import type { ReadableFiles } from '../snapshots/files.ts'
 
 /**
  * A segment (`ChangeSegment`) is a file holding the changes for a range of revisions. See docs/reference/backup-storage.md for
@@ -18,7 +20,7 @@ const event = z.union([z.tuple([z.string()]), z.tuple([z.string(), z.string(), z
 
 const changed = z.object({
   revision: z.int(),
-  /** The revision was written between these two times, according to the worker's clock. */
+  /** The revision was written between these two times. */
   afterMs: z.int(),
   beforeMs: z.int(),
   events: z.array(event),
@@ -94,12 +96,31 @@ export interface TimeSpan {
  */
 export const maxUncertaintyMs = 3000
 
-/** Returns the name of the empty file that marks a span in which write times are too uncertain to restore. */
-export const untimedName = ({ fromMs, untilMs }: TimeSpan): string => `untimed-${fromMs}-${untilMs}`
+/**
+ * An empty file marks a period whose times cannot be restored. `untimed`: the times of its writes are too uncertain.
+ * `skewed`: the worker's clock differed from the members'.
+ */
+export type SpanKind = 'untimed' | 'skewed'
 
-export function untimedNamed(name: string): TimeSpan | undefined {
-  const [, from, until] = /^untimed-(\d{1,15})-(\d{1,15})$/.exec(name) ?? []
-  return from === undefined ? undefined : { fromMs: Number(from), untilMs: Number(until) }
+export const spanName = (kind: SpanKind, { fromMs, untilMs }: TimeSpan): string =>
+  `${kind}-${fromMs}-${untilMs}`
+
+export function parseSpanName(name: string): (TimeSpan & { readonly kind: SpanKind }) | undefined {
+  const [, kind, from, until] = /^(untimed|skewed)-(\d{1,15})-(\d{1,15})$/.exec(name) ?? []
+  if (kind !== 'untimed' && kind !== 'skewed') return undefined
+  return { kind, fromMs: Number(from), untilMs: Number(until) }
+}
+
+/** Thrown when a segment is missing, is damaged or conflicts with another. */
+export class BrokenChain extends ActionError {}
+
+export class DamagedSegment extends BrokenChain {
+  readonly path: string
+
+  constructor(files: Pick<ReadableFiles, 'label'>, path: string, why: string) {
+    super(`${files.label(path)} is damaged: ${why}.`)
+    this.path = path
+  }
 }
 
 const transformed = async (bytes: Buffer, transform: Transform | undefined): Promise<Buffer> =>

@@ -14,6 +14,7 @@ import { Upkeep } from './upkeep.ts'
 import { readExportMarker } from '../snapshots/exported.ts'
 import { whyWithheld } from '../snapshots/unencrypted.ts'
 import { readChainEnd } from './chain-end.ts'
+import type { ClusterTime } from '../snapshots/clock.ts'
 
 export interface KeeperWorld {
   readonly cluster: Cluster
@@ -22,6 +23,7 @@ export interface KeeperWorld {
   readonly context: DestinationContext
   readonly signal: AbortSignal
   readonly storeEveryMs: number
+  readonly readTime: () => Promise<ClusterTime>
   /** Called with an explanation when the backup has missed changes. */
   readonly onBreak: (why: string) => void
 }
@@ -59,6 +61,7 @@ export class DestinationKeeper {
   isClusterDown = false
   /** True if the cluster responds, but nothing may be uploaded to this bucket. */
   isWithheld = false
+  #advancedMs = 0
   #broken: string | undefined
   #stalledAt: number | undefined
 
@@ -69,11 +72,10 @@ export class DestinationKeeper {
   /** Follows the cluster, retrying after every failure, until the signal aborts. */
   async keep(world: KeeperWorld): Promise<void> {
     const { signal } = world
-    for (let sinceMs = Date.now(); !signal.aborted;) {
-      const wholeMs = this.end?.wholeMs ?? 0
+    for (let sinceMs = performance.now(); !signal.aborted;) {
       await this.#follow(world).catch((error: unknown) => this.#note(error))
-      if ((this.end?.wholeMs ?? 0) > Math.max(wholeMs, sinceMs + 5000)) sinceMs = Date.now()
-      const turnMs = Date.now() - sinceMs > briefTroubleMs ? waitForTurnMs() : 0
+      if (this.#advancedMs > sinceMs + 5000) sinceMs = performance.now()
+      const turnMs = performance.now() - sinceMs > briefTroubleMs ? waitForTurnMs() : 0
       await sleep(Math.max(retryPauseMs(sinceMs), turnMs), undefined, { signal }).catch(() => undefined)
     }
   }
@@ -125,10 +127,11 @@ export class DestinationKeeper {
       from: this.end,
       proof,
       storeEveryMs,
+      readTime: world.readTime,
       anotherServes: () => firstAnswering(world, others).then(Boolean, () => false),
       onTrouble: (why) => (this.trouble = why),
       onStored: (end) => {
-        if (end.wholeMs > (this.end?.wholeMs ?? 0)) this.trouble = ''
+        if (end.wholeMs !== this.end?.wholeMs) [this.trouble, this.#advancedMs] = ['', performance.now()]
         this.end = end
       },
       signal,
@@ -138,15 +141,15 @@ export class DestinationKeeper {
 
 class NoMemberServes extends ActionError {}
 
-async function firstAnswering({ etcd, signal }: KeeperWorld, hosts: readonly string[]) {
-  const askedMs = Date.now()
+async function firstAnswering({ etcd, signal, readTime }: KeeperWorld, hosts: readonly string[]) {
+  const { ms: askedMs } = await readTime()
   const stop = new AbortController()
   const own = AbortSignal.any([signal, stop.signal])
   const asked = hosts.map(async (host) => ({
     host,
     askedMs,
     ...(await etcd.endpoint(host).keyspace(own).now()),
-    answeredMs: Date.now(),
+    answeredMs: (await readTime()).ms,
   }))
   try {
     return await Promise.any(asked)

@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../../common/failure.ts'
-import { filesAt, type DestinationContext } from '../snapshots/files.ts'
+import { filesAt, pathIn, type DestinationContext } from '../snapshots/files.ts'
 import type { Backup } from '../snapshots/store.ts'
 import type { BackupLocation } from '../snapshots/destinations.ts'
 import type { Repository } from '../snapshots/repository.ts'
 import { type BackupView, lineageFields } from '../snapshots/view.ts'
-import { uncovered } from './archive.ts'
+import { damagedCopies, type CheckingContext } from '../snapshots/checks.ts'
 import {
   begunMs,
   type ChainBase,
@@ -15,11 +15,16 @@ import {
   listChains,
   listSegments,
   mayContinue,
-  readChain,
+  continuesSnapshot,
+  endLabelOf,
+  segmentsReach,
+  recordIfDamaged,
   revisionOf,
-  unbroken,
 } from './chain.ts'
 import { blankOf } from '../../../common/blank.ts'
+import { byTakenLast } from '../snapshots/manifest.ts'
+import type { ChangeSegment } from './piece.ts'
+import { type PointTarget, readEnd, readTowards } from './read-towards.ts'
 
 const text = z.string()
 
@@ -51,12 +56,6 @@ export type RestorePoint = z.output<typeof restorePoint>
 /** An empty restore point, so that a runbook can read the fields even when there is none. */
 export const noPoint = blankOf(restorePoint)
 
-/** A time limit and a revision limit. The latest restore point within both limits is selected. */
-export interface PointTarget {
-  readonly timeMs: number
-  readonly revision: number
-}
-
 export const latest: PointTarget = { timeMs: Infinity, revision: Infinity }
 
 /** Returns the snapshots taken before a target, newest first. */
@@ -66,7 +65,7 @@ export const snapshotsBefore = (
 ): readonly Backup[] =>
   backups
     .filter(({ manifest }) => Date.parse(manifest.endedAt) <= timeMs && manifest.revision <= revision)
-    .toSorted((a, b) => begunMs(b.manifest) - begunMs(a.manifest))
+    .toSorted((a, b) => byTakenLast(a.manifest, b.manifest))
 
 /** The furthest point that can be restored from the chain in one destination. */
 interface Reach {
@@ -78,6 +77,8 @@ interface Reach {
   readonly isAtTarget: boolean
   /** True if no newer chain exists. */
   readonly isNewest: boolean
+  /** True if the labels around the target time contradict the order of the revisions. */
+  readonly isAmbiguous?: boolean
   readonly problem?: string | undefined
 }
 
@@ -96,9 +97,9 @@ export interface PointSearch {
 
 /** Follows the changes from a snapshot toward a target, using the destination that gets closest to the target. */
 export async function findPoint(
-  context: DestinationContext,
+  context: CheckingContext,
   cluster: Cluster,
-  { silent, lineage }: Pick<Repository, 'silent' | 'lineage'>,
+  { silent, lineage, checks }: Pick<Repository, 'silent' | 'lineage' | 'checks'>,
   snapshot: Backup,
   { target, read, everywhere = false }: PointSearch,
 ) {
@@ -111,6 +112,19 @@ export async function findPoint(
     ),
   )
   const listed = listings.flatMap((one) => ('value' in one ? (one.value ?? []) : []))
+  const damaged = damagedCopies(checks)
+  const follow = async ({ byNames, reading }: (typeof listed)[number]): Promise<Reach> => {
+    const { host, directory } = byNames
+    const isSuspect = reading.pieces.some(({ name }) => damaged.has(`${host}:${pathIn(directory, name)}`))
+    const onError = (error: unknown) => recordIfDamaged(context, cluster.name, host, error)
+    return {
+      ...byNames,
+      ...(await (read === 'all' || isSuspect ? readTowards : readEnd)(
+        { ...reading, onError, snapshotEnd: endLabelOf(snapshot.manifest) },
+        target,
+      )),
+    }
+  }
   const [reaches, holes]: [Reach[], string[]] = [[], []]
   for (const { byNames, reading } of listed.toSorted((a, b) => byReach(a.byNames, b.byNames))) {
     const [best] = reaches.toSorted(byReach)
@@ -118,9 +132,24 @@ export async function findPoint(
       if (byNames.problem !== undefined) holes.push(byNames.problem)
       continue
     }
-    reaches.push({ ...byNames, ...(await (read === 'all' ? readTowards : readEnd)(reading, target)) })
+    reaches.push(await follow({ byNames, reading }))
   }
-  const [best] = reaches.toSorted(byReach)
+  let [best] = reaches.toSorted(byReach)
+  // Destinations can fill each other's gaps.
+  for (let from = best; from?.problem !== undefined;) {
+    const { revision: after, host, directory } = from
+    const others = listed.map(({ byNames, reading }) => {
+      const pieces = reading.pieces.filter(({ last }) => last >= after)
+      const rest = { ...reading, pieces, after }
+      return follow({
+        byNames: { ...byNames, ...reachByNames(rest, target.nowMs ?? Date.now()) },
+        reading: rest,
+      })
+    })
+    const [next] = (await Promise.all(others)).filter(({ revision }) => revision > after).toSorted(byReach)
+    from = next && { ...next, host, directory }
+    best = from ?? best
+  }
   const unknown = listings.flatMap((one) => ('why' in one ? [one.why] : []))
   const problems = [...reaches.flatMap(({ problem }) => problem ?? []), ...holes, ...unknown]
   const isFaulty =
@@ -134,6 +163,7 @@ export async function findPoint(
     isShort: isFaulty && (best === undefined || best.problem !== undefined),
     /** True if the changes continue past the target. */
     isAtTarget: best?.isAtTarget === true,
+    isAmbiguous: best?.isAmbiguous === true,
     /** True if the cluster's history has been unbroken since this point. */
     isUnbroken: best?.isNewest === true,
   }
@@ -144,7 +174,7 @@ export async function findPoint(
  * revision where a restore branched off.
  */
 export async function findLatestPoint(
-  context: DestinationContext,
+  context: CheckingContext,
   cluster: Cluster,
   found: Repository,
   { host, path, timeline, ownership }: Pick<BackupView, 'host' | 'path' | 'timeline' | 'ownership'>,
@@ -160,12 +190,6 @@ export async function findLatestPoint(
 const byReach = (a: Reach, b: Reach): number =>
   Number(b.isAtTarget) - Number(a.isAtTarget) || b.revision - a.revision || b.wholeMs - a.wholeMs
 
-/**
- * How far past the target time to list segments. A short margin is enough: a worker that is catching up stores old
- * changes late, but still names the segments with the old timestamps.
- */
-const listedAheadMs = 60_000
-
 export async function listAfter(
   context: DestinationContext,
   cluster: Cluster,
@@ -178,70 +202,25 @@ export async function listAfter(
   const chain = chains.findLast((one) => mayContinue(one, manifest))
   if (chain === undefined) return undefined
   const [{ directory }, after] = [chain, revisionOf(manifest)]
-  const pieces = await listSegments(
-    files,
-    directory,
-    after,
-    ({ first, wholeMs }) =>
-      wholeMs > Math.max(target.timeMs, begunMs(manifest)) + listedAheadMs ||
-      (first > target.revision && wholeMs >= begunMs(manifest)),
-  )
-  if (!pieces.some(({ wholeMs }) => wholeMs >= begunMs(manifest))) return undefined
-  const { pieces: whole, hole } = unbroken(pieces, after)
-  const isPruned =
-    whole.length === 0 && begunMs(manifest) < Date.now() - (cluster.backup?.continuous?.keepMs ?? 0)
-  if (isPruned) return undefined
+  const nowMs = target.nowMs ?? Date.now()
+  const isEnough = ({ first, wholeMs }: ChangeSegment) =>
+    first > target.revision && wholeMs >= begunMs(manifest)
+  const pieces = await listSegments(files, directory, after, isEnough)
+  if (!continuesSnapshot(pieces, manifest, nowMs - (cluster.backup?.continuous?.keepMs ?? 0)))
+    return undefined
   const byNames = {
     host: place.host,
     directory,
-    revision: whole.reduce((most, { last }) => Math.max(most, last), after),
-    wholeMs: whole.reduce((most, { wholeMs }) => Math.max(most, wholeMs), 0),
+    ...reachByNames({ files, directory, pieces, after }, nowMs),
     isAtTarget: false,
     isNewest: chain === chains.findLast(({ clusterId }) => clusterId === chain.clusterId),
-    ...(hole !== undefined && { problem: `In ${files.label(directory)}, ${hole}.` }),
   }
   return { byNames, reading: { cluster, files, directory, pieces, after } }
 }
 
-/**
- * Reads from the first segment that reaches the target, stepping back for as long as every revision read is past the
- * target.
- */
-async function readEnd(reading: ChainReading, target: PointTarget) {
-  const pieces = uncovered(unbroken(reading.pieces, reading.after).pieces)
-  let at = pieces.findIndex(({ last, wholeMs }) => wholeMs >= target.timeMs || last >= target.revision)
-  // The last segment may contain writes made after the timestamp in its name.
-  if (at < 0 && target.timeMs < Infinity) at = pieces.findLastIndex(({ first, last }) => first <= last)
-  if (at < 0) return {}
-  for (let step = 1; ; step *= 2) {
-    const after = Math.max(reading.after, (pieces[at]?.first ?? 0) - 1)
-    const reach = await readTowards({ ...reading, pieces: pieces.slice(at), after }, target)
-    if (reach.revision > after || after === reading.after || reach.problem !== undefined) return reach
-    const changed = pieces.findLastIndex(({ first, last }, index) => index <= at - step && first <= last)
-    at = Math.max(0, changed)
-  }
-}
-
-async function readTowards(reading: ChainReading, target: PointTarget) {
-  let [revision, wholeMs] = [reading.after, 0]
-  const reached = await attempt(async () => {
-    for await (const piece of readChain(reading)) {
-      for (const next of piece.revisions) {
-        wholeMs = Math.max(wholeMs, next.afterMs)
-        if (next.beforeMs > target.timeMs || next.revision > target.revision) return true
-        ;({ revision } = next)
-      }
-      wholeMs = Math.max(wholeMs, piece.wholeMs)
-      if (wholeMs >= target.timeMs || revision >= target.revision) return true
-    }
-    return false
-  })
-  return {
-    revision,
-    wholeMs: Math.min(wholeMs, target.timeMs),
-    isAtTarget: 'value' in reached && reached.value,
-    problem: 'why' in reached ? reached.why : undefined,
-  }
+function reachByNames({ files, directory, pieces, after }: Omit<ChainReading, 'cluster'>, nowMs: number) {
+  const { hole, ...reach } = segmentsReach(pieces, after, nowMs)
+  return { ...reach, problem: hole && `In ${files.label(directory)}, ${hole}.` }
 }
 
 function pointOf(

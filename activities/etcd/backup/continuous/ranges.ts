@@ -1,68 +1,81 @@
-import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
-import { attempt } from '../../../common/failure.ts'
-import { collect } from '../../../common/in-order.ts'
-import { filesAt, type DestinationContext } from '../snapshots/files.ts'
-import type { BackupManifest } from '../snapshots/manifest.ts'
-import type { Repository } from '../snapshots/repository.ts'
-import type { BackupLocation } from '../snapshots/destinations.ts'
-import { begunMs, chainDestinations, listChains, mayContinue, revisionOf, unbroken } from './chain.ts'
-import { byBeginning, parseSegmentName, type TimeSpan, untimedNamed } from './piece.ts'
+import { byTakenLast } from '../snapshots/manifest.ts'
+import { knownDefect } from '../snapshots/store.ts'
+import { begunMs, endLabelOf, labelsOf, mayContinue, segmentsReach, revisionOf } from './chain.ts'
+import { chainsAfter, type Holdings, type ListedChain } from './holdings.ts'
+import type { TimeSpan } from './piece.ts'
+import { ambiguousSpans, clockToleranceMs, isFuture, withSnapshotEnds } from './time-order.ts'
 
 /** A range of times that can be restored. For a snapshot with no later changes, it is a single instant. */
 export interface RestorableRange extends TimeSpan {
   readonly timeline: string
 }
 
-/** Finds the restorable time ranges of all timelines from the file names, earliest first. */
-export async function findRanges(
-  context: DestinationContext,
-  cluster: Cluster,
-  { backups, lineage, silent }: Repository,
-): Promise<{ readonly ranges: readonly RestorableRange[]; readonly unknown: readonly string[] }> {
-  const snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
-  const places = cluster.backup?.continuous
-    ? chainDestinations(cluster).filter(({ host }) => !silent.includes(host))
-    : []
-  const listed = await Promise.all(
-    places.map((place) => attempt(() => listSpans(context, cluster, place, snapshots))),
-  )
-  const instants = snapshots.map((snapshot) => {
-    const endedMs = Date.parse(snapshot.endedAt)
-    return { snapshot, fromMs: endedMs, untilMs: endedMs }
+/** Returns the restorable time ranges of all timelines, earliest first. */
+export function restorableRanges(holdings: Holdings, nowMs: number): readonly RestorableRange[] {
+  const { backups, lineage, chains } = holdings
+  const usable = backups.filter((one) => knownDefect(one) === '').map(({ manifest }) => manifest)
+  const ambiguous = new Map<string, readonly TimeSpan[]>()
+  const ranges = [...new Map(usable.map((one) => [one.file, one])).values()].flatMap((snapshot) => {
+    const [timeline, endedMs] = [lineage.timelineOf(snapshot), Date.parse(snapshot.endedAt)]
+    const doubted = ambiguous.get(timeline) ?? ambiguousTimes(holdings, timeline, nowMs)
+    ambiguous.set(timeline, doubted)
+    const spans = chainsAfter(chains, snapshot, 0).flatMap(({ pieces, spans: untimed }) =>
+      without(
+        { fromMs: endedMs, untilMs: segmentsReach(pieces, revisionOf(snapshot), nowMs).wholeMs },
+        untimed,
+      ),
+    )
+    const lastMs = Math.min((lineage.eraOf(snapshot)?.untilMs ?? Infinity) - 1, nowMs + clockToleranceMs)
+    return [{ fromMs: endedMs, untilMs: endedMs }, ...spans]
+      .flatMap((span) => without({ ...span, untilMs: Math.min(span.untilMs, lastMs) }, doubted))
+      .map((span) => ({ ...span, timeline }))
   })
-  const spans = [...instants, ...listed.flatMap((one) => ('value' in one ? one.value : []))]
-  const ranges = spans.map(({ snapshot, fromMs, untilMs }) => ({
-    timeline: lineage.timelineOf(snapshot),
-    fromMs,
-    untilMs: Math.min(untilMs, (lineage.eraOf(snapshot)?.untilMs ?? Infinity) - 1),
-  }))
-  return { ranges: joined(ranges), unknown: listed.flatMap((one) => ('why' in one ? one.why : [])) }
+  return joined(ranges)
 }
 
-async function listSpans(
-  context: DestinationContext,
-  { name }: Cluster,
-  place: BackupLocation,
-  snapshots: readonly BackupManifest[],
-) {
-  const files = filesAt(context, name, place.host)
-  const chains = await listChains(files, place, name)
-  const spans: (TimeSpan & { readonly snapshot: BackupManifest })[] = []
-  for (const chain of chains) {
-    const own = snapshots.filter((snapshot) => chains.findLast((one) => mayContinue(one, snapshot)) === chain)
-    const names = own.length > 0 ? await collect(files.list(chain.directory)) : []
-    const pieces = names.flatMap((file) => parseSegmentName(file) ?? []).toSorted(byBeginning)
-    const untimed = names.flatMap((file) => untimedNamed(file) ?? [])
-    for (const snapshot of own) {
-      const after = revisionOf(snapshot)
-      const later = pieces.filter(({ last }) => last >= after)
-      const untilMs = unbroken(later, after).pieces.reduce((most, { wholeMs }) => Math.max(most, wholeMs), 0)
-      if (untilMs < begunMs(snapshot)) continue
-      for (const span of without({ fromMs: Date.parse(snapshot.endedAt), untilMs }, untimed))
-        spans.push({ ...span, snapshot })
-    }
-  }
-  return spans
+/** Returns the periods of a timeline in which clocks contradict each other, or the order of the revisions. */
+export function ambiguousTimes(
+  { backups, lineage, chains }: Holdings,
+  timeline: string,
+  nowMs: number,
+): TimeSpan[] {
+  const snapshots = backups
+    .map(({ manifest }) => manifest)
+    .filter((one) => lineage.timelineOf(one) === timeline)
+    .toSorted(byTakenLast)
+  const own = chains.filter((chain) => snapshots.some(({ clusterId }) => clusterId === chain.clusterId))
+  const labels = snapshots.map((one, at) => ({ position: -at, ms: begunMs(one) }))
+  return [
+    ...ambiguousSpans(
+      labels.filter(({ ms }) => !isFuture(ms, nowMs)),
+      nowMs,
+    ),
+    ...own.flatMap((chain) => [
+      ...ambiguousSpans(
+        withSnapshotEnds(
+          labelsOf([...chain.pieces, ...chain.damaged], nowMs),
+          snapshots.filter((one) => mayContinue(chain, one)).map(endLabelOf),
+          nowMs,
+        ),
+        nowMs,
+      ),
+      ...chain.spans.filter(({ kind }) => kind === 'skewed'),
+      ...overlapsOf(chain, own, nowMs),
+    ]),
+  ]
+}
+
+/** Returns the periods that a chain shares with chains of later revisions. */
+function overlapsOf(chain: ListedChain, others: readonly ListedChain[], nowMs: number): readonly TimeSpan[] {
+  const { revision, wholeMs } = segmentsReach(
+    chain.pieces,
+    (chain.pieces.at(-1)?.first ?? Infinity) - 1,
+    nowMs,
+  )
+  return others
+    .filter(({ place, from }) => place === chain.place && from > revision)
+    .filter(({ startMs }) => chain.startMs < startMs && startMs + clockToleranceMs < wholeMs)
+    .map(({ startMs }) => ({ fromMs: startMs, untilMs: wholeMs }))
 }
 
 function without(span: TimeSpan, gaps: readonly TimeSpan[]): readonly TimeSpan[] {

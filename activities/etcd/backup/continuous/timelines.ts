@@ -3,7 +3,9 @@ import { type TimelineView, timelineView } from '../../../../views/timelines.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { defineAction } from '../../../engine/action/action.ts'
 import { readRepository, type Repository } from '../snapshots/repository.ts'
-import { findRanges, type RestorableRange } from './ranges.ts'
+import { readClusterTime } from '../snapshots/clock.ts'
+import { listHoldings } from './holdings.ts'
+import { restorableRanges, type RestorableRange } from './ranges.ts'
 
 export const backupTimelines = defineAction({
   name: 'backup.timelines',
@@ -23,9 +25,20 @@ export const backupTimelines = defineAction({
   timeoutMs: 10 * 60_000,
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const found = await readRepository(context, cluster)
-    const { ranges, unknown } = await findRanges(context, cluster, found)
-    return { timelines: timelineViews(found, ranges), unknown: [...found.unknown, ...unknown] }
+    const [found, now] = await Promise.all([
+      readRepository(context, cluster),
+      readClusterTime(context, cluster),
+    ])
+    const holdings = await listHoldings(
+      context,
+      cluster,
+      found,
+      found.backups.map(({ manifest }) => manifest),
+    )
+    return {
+      timelines: timelineViews(found, restorableRanges(holdings, now.ms)),
+      unknown: [...holdings.unknown],
+    }
   },
 })
 

@@ -1,6 +1,7 @@
 import type { Backup, Backups } from '../snapshots/store.ts'
 import { Lineage } from '../snapshots/timeline.ts'
 import { type CopyEvidence, exceeds, type HistoryPoint } from './place.ts'
+import { byTakenLast } from '../snapshots/manifest.ts'
 
 export const lineageIn = ({ timelines }: Pick<Backups, 'timelines'>, clusterId: string) =>
   new Lineage(
@@ -29,7 +30,7 @@ export function expectedBackups(
   const { id = '', fromMs = 0 } = lineage.eras[0] ?? {}
   const recent = found.backups
     .filter((one) => takenMs(one) >= fromMs)
-    .toSorted((a, b) => takenMs(b) - takenMs(a))
+    .toSorted((a, b) => byTakenLast(a.manifest, b.manifest))
   const ofCluster = (clusterId: string) => recent.filter(({ manifest }) => manifest.clusterId === clusterId)
   const own = ofCluster(served.clusterId)
   const firstMs = Math.min(lineage.record(id)?.beganMs ?? Infinity, ...own.slice(-1).map(takenMs))

@@ -12,7 +12,7 @@ import { keepSnapshot } from './keep-snapshot.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { inspectWithData } from '../../quorum/status/as-it-is.ts'
 import { wrongMembers } from '../../quorum/status/judge-data.ts'
-import { readSettingsToSave } from '../../config/files/saved-settings.ts'
+import { readOwnerToSave, readSettingsToSave } from '../../config/files/saved-settings.ts'
 import { etcdHost } from '../../access/host/etcd-host.ts'
 import { readLeased } from '../../applications/leases/census.ts'
 import { attempt } from '../../../common/failure.ts'
@@ -96,11 +96,12 @@ export const backup = defineAction({
     })
     const { id: memberId, version, raftTerm: term } = member
     const keyspace = context.cluster(name).endpoint(member.host).keyspace(context.signal)
-    const [config, counted, { token, problems }, exported] = await Promise.all([
+    const [config, counted, { token, problems }, exported, owner] = await Promise.all([
       cluster.managed ? undefined : readSettingsToSave(etcdHost({ cluster, host: member.host }, context)),
       attempt(() => readLeased(keyspace)),
       sealToken({ cluster, context }, member.host, keyspace),
       readExportMarker(cluster, keyspace),
+      cluster.managed ? undefined : readOwnerToSave(etcdHost({ cluster, host: member.host }, context)),
     ])
     const leased = 'value' in counted ? counted.value.census : undefined
     const { copies, missed } = await keepSnapshot({ context, cluster }, places, {
@@ -114,6 +115,7 @@ export const backup = defineAction({
         version,
         term,
         config,
+        owner,
         leased,
         token,
       },

@@ -4,12 +4,13 @@ import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { encryption } from './age.ts'
 import { storeCopies, type Storing } from './store-copies.ts'
 import type { BackupLocation } from './destinations.ts'
+import { readClusterTime } from './clock.ts'
 
 interface Keeping extends Omit<Storing, 'facts' | 'encrypt'> {
   /** The member that the snapshot came from. */
   readonly source: Pick<
     Storing['facts'],
-    'clusterId' | 'member' | 'memberId' | 'version' | 'term' | 'config' | 'leased' | 'token'
+    'clusterId' | 'member' | 'memberId' | 'version' | 'term' | 'config' | 'owner' | 'leased' | 'token'
   >
 }
 
@@ -20,6 +21,7 @@ export async function keepSnapshot(
   { source, ...keeping }: Keeping,
 ) {
   const { path: saved, totalKey: _counted, ...measured } = keeping.taken
+  const { ms, ownMs = ms } = await readClusterTime(context, cluster)
   const stored = await storeCopies(context, places, {
     ...keeping,
     bytesPerSecond: Math.ceil(keeping.bytesPerSecond / places.length),
@@ -29,7 +31,7 @@ export async function keepSnapshot(
       cluster: cluster.name,
       ...source,
       ...measured,
-      endedAt: new Date().toISOString(),
+      endedAt: new Date(Math.max(ms, ownMs)).toISOString(),
       run: context.run.id,
       recipients: [...(cluster.backup?.recipients ?? [])],
     },

@@ -50,6 +50,8 @@ const stored = z.object({
   storedSha256: z.string(),
   /** The member's settings, without secrets; absent before version 0.4.0, or if they could not be read. */
   config: savedSettings.optional(),
+  /** The USER:GROUP that etcd ran as; absent before version 0.5.0, or if it could not be read. */
+  owner: z.string().optional(),
   /** The leased keys just after the snapshot; absent before version 0.4.0, or if they could not be read. */
   leased: leaseCensus.optional(),
   /** The server token of k3s or RKE2, encrypted with age and encoded in base64. */
@@ -65,6 +67,16 @@ export const manifest = stored.transform(({ begunAt, takenAt, endedAt = takenAt,
 }))
 
 export type BackupManifest = z.output<typeof manifest>
+
+/**
+ * Compares backups by when they were taken, latest first. The revision, the sequence number and the clock vote, because
+ * each can be wrong: after a loss of writes, while a destination is unreachable, and when the clock jumps.
+ */
+export function byTakenLast(a: BackupManifest, b: BackupManifest): number {
+  const byTime = Math.sign(Date.parse(b.takenAt) - Date.parse(a.takenAt))
+  if (a.clusterId !== b.clusterId) return byTime
+  return byTime + Math.sign(b.revision - a.revision) + (Math.sign(b.sequence - a.sequence) || 0) || byTime
+}
 
 /**
  * Sorts backups, newest first. Within a cluster ID, a higher revision is newer. Across cluster IDs, the ID with the

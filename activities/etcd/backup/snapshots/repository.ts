@@ -6,7 +6,7 @@ import { filesAt, pathIn, type DestinationContext } from './files.ts'
 import { type Backups, findBackups } from './store.ts'
 import { type BackupLocation, backupLocations, ownDirectory } from './destinations.ts'
 import { guessLineage, Lineage, type TimelineRecord, timelineFile } from './timeline.ts'
-import { type EtcdHost, memberHosts } from '../../access/host/etcd-host.ts'
+import { type ClusterScope, type EtcdHost, memberHosts } from '../../access/host/etcd-host.ts'
 import { askStatus } from './member-status.ts'
 import { storingHosts } from '../../access/client/pool.ts'
 import { withExportedTimeline } from './exported.ts'
@@ -37,6 +37,11 @@ export async function readRepository(
     ),
     clusterId,
   ])
+  return withLineage({ context, cluster }, found, id)
+}
+
+/** `id` is the cluster's ID, or "" if no data is left. */
+export function withLineage({ context, cluster }: ClusterScope, found: Backups, id: string): Repository {
   const records = found.timelines.map(({ timeline }) => timeline)
   const onHosts = storingHosts(cluster, Object.values(cluster.members)).map((name) => {
     const directory = ownDirectory(context.host(name))

@@ -20,6 +20,7 @@ import { pipeTo } from '../../../host/ssh/streams.ts'
 import { streamOf } from './unpack.ts'
 import { clientUrl } from '../../../../dsl/etcd/layout.ts'
 import { sha256Of } from '../../../common/sha256.ts'
+import { readClusterTime } from './clock.ts'
 
 /** A verified snapshot on the host that took it. */
 export type TakenSnapshot = Awaited<ReturnType<typeof takeSnapshot>>
@@ -56,7 +57,7 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   const { binDir } = layoutOn(cluster, taking.host)
   const words = [binDir, clientUrl(layout), directory, prefix, plainName(tag), need, received]
   const more = [String(bytesPerSecond), layout.clientAddress ?? layout.address, String(layout.clientPort)]
-  let begunAt = new Date().toISOString()
+  let begunAt = new Date((await readClusterTime(context, cluster)).ms).toISOString()
   // After this quorum read, the member has applied every previously acknowledged write.
   const read = await context
     .cluster(cluster.name)

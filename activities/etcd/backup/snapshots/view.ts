@@ -3,7 +3,7 @@ import { attempt } from '../../../common/failure.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import type { BackupManifest } from './manifest.ts'
 import type { Repository } from './repository.ts'
-import { type Backup, findBackupDefect } from './store.ts'
+import { type Backup, findBackupDefect, knownDefect } from './store.ts'
 import { type Lineage, ownerships } from './timeline.ts'
 import { blankOf } from '../../../common/blank.ts'
 import { leaseCensus } from '../../applications/leases/census.ts'
@@ -33,9 +33,7 @@ export const backupFacts = {
   ),
   sizeBytes: z.int().describe('Size of the snapshot'),
   sha256: text.describe('SHA-256 of the snapshot before encryption'),
-  takenAt: text.describe(
-    "The backup contains every write acknowledged before this time (UTC, by the worker's clock)",
-  ),
+  takenAt: text.describe('The backup contains every write acknowledged before this time (UTC)'),
   encrypted: z.boolean().describe('Whether the file is encrypted'),
 }
 
@@ -58,52 +56,81 @@ export const backupView = z.strictObject({
 
 export type BackupView = z.output<typeof backupView>
 
+/** Temporal limits the size of a step's output. `quorate backups` lists all. */
+const mostInOutput = 200
+
+export const forOutput = (views: readonly BackupView[], newest: BackupView): BackupView[] =>
+  views.filter((view, at) => at < mostInOutput || view === newest)
+
+interface Verifying {
+  /** A larger backup is not read. Unless it is known to be damaged, it is assumed to be valid, and its state is `unread`. */
+  readonly mostBytes?: number
+  /** Also read the other copies of each valid backup. */
+  readonly everyCopy?: boolean
+}
+
 /**
- * Lists the backups of a cluster, newest first. Verifies the newest ones until `verify` valid backups are found.
- * One that is larger than `mostBytes` is assumed to be valid, and its state is `unread`.
+ * Lists the backups of a cluster, newest first. Verifies the newest ones until `verify` valid backups are found. Damaged
+ * ones among them are read again, in case they have been repaired.
  * Backups from the history of the cluster's current data are verified first and are preferred for `newest`.
  */
 export async function describeBackups(
   context: ActionContext,
   found: Repository,
   verify: number,
-  mostBytes = Infinity,
+  { mostBytes = Infinity, everyCopy = false }: Verifying = {},
 ) {
   const { backups, unknown, lineage } = found
-  const views = new Map<Backup, BackupView>()
+  const checked = new Map<Backup, { readonly backup: Backup; readonly view: BackupView }>()
   const gone = new Map<string, string>()
   const sound: BackupView[] = []
   for (const backup of byPreference(found)) {
-    context.progress({ text: `backup ${views.size + 1} of ${backups.length}` })
-    const isWanted = sound.length < verify && !gone.has(backup.host)
-    const read = (isWanted && backup.manifest.storedBytes <= mostBytes) || !backup.present
-    const seen = read ? await attempt(() => findBackupDefect(context, backup)) : undefined
+    const isCopy = everyCopy && sound.some(({ sha256 }) => sha256 === backup.manifest.sha256)
+    const isWanted = (sound.length < verify || isCopy) && !gone.has(backup.host)
+    const isRead = isWanted && backup.manifest.storedBytes <= mostBytes
+    if (isRead) context.progress({ text: `backup ${checked.size + 1} of ${backups.length}` })
+    const seen = isRead ? await attempt(() => findBackupDefect(context, backup)) : undefined
     // The host became unreachable after the listing. Skip the other backups on that host, because each read would cost
     // another timeout.
     if (seen && 'why' in seen)
       gone.set(backup.host, `Could not read the backups on ${backup.host}: ${seen.why}`)
-    const why = seen && 'value' in seen ? seen.value : undefined
+    const why = seen && 'value' in seen ? seen.value : knownDefect(backup) || undefined
     const view = viewOf(backup, lineage, why)
-    views.set(backup, view)
-    if (why === '' || (isWanted && !read)) sound.push(view)
+    checked.set(backup, {
+      view,
+      backup: why === undefined ? backup : { ...backup, damage: why || undefined, isModified: false },
+    })
+    if (why === '' || (isWanted && !isRead && why === undefined)) sound.push(view)
   }
+  const all = backups.flatMap((backup) => checked.get(backup) ?? [])
+  const unreadHosts = [...new Set([...found.silent, ...gone.keys()])]
+  const unread = [...unknown, ...gone.values()]
   return {
-    /** Contains the same backups as `backups`, in the same order. */
-    found,
-    backups: backups.flatMap((backup) => views.get(backup) ?? []),
+    /** The repository with the results of these checks. Its backups are in the same order as `backups`. */
+    found: { ...found, backups: all.map(({ backup }) => backup), silent: unreadHosts, unknown: unread },
+    backups: all.map(({ view }) => view),
     newest: sound[0] ?? noBackup,
-    unknown: [...unknown, ...gone.values()],
+    unknown: unread,
     /** The hosts and buckets whose backups could not be listed or read. */
-    unreadHosts: [...new Set([...found.silent, ...gone.keys()])],
+    unreadHosts,
   }
 }
 
 /** Sorts by ownership, then by timeline, latest first. The order within a timeline is preserved. */
 export function byPreference({ backups, lineage }: Repository): readonly Backup[] {
-  const rankOf = ({ manifest }: Backup) => ownerships.indexOf(lineage.ownershipOf(manifest))
-  const ageOf = ({ manifest }: Backup) => -(lineage.eraOf(manifest)?.fromMs ?? -1)
-  return backups.toSorted((a, b) => rankOf(a) - rankOf(b) || ageOf(a) - ageOf(b))
+  return backups
+    .map((backup) => ({
+      backup,
+      rank: ownerships.indexOf(lineage.ownershipOf(backup.manifest)),
+      fromMs: lineage.eraOf(backup.manifest)?.fromMs ?? -1,
+    }))
+    .toSorted((a, b) => a.rank - b.rank || b.fromMs - a.fromMs)
+    .map(({ backup }) => backup)
 }
+
+/** Returns the backup that a recovery would start from. */
+export const newestUsable = (found: Repository): Backup | undefined =>
+  byPreference(found).find((one) => knownDefect(one) === '' && !found.silent.includes(one.host))
 
 /** Converts a backup for output. `why` is the result of `findBackupDefect`, or undefined if the backup was not read. */
 export function viewOf(

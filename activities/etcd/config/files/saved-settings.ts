@@ -5,6 +5,7 @@ import type { SettingValues } from '../formats/settings-text.ts'
 import { isClusterWide, isTlsSetting } from './model-settings.ts'
 import { readEffectiveSettings } from './service-settings.ts'
 import { readWrittenSettings } from './settings-on-host.ts'
+import { readOwner } from '../../access/managers/owner.ts'
 
 /** A member's settings, as stored with a backup. */
 export const savedSettings = z.strictObject({
@@ -36,6 +37,12 @@ export async function readSettingsToSave({
   const settings = 'value' in read ? read.value : undefined
   if (!settings || Buffer.byteLength(JSON.stringify(settings)) > mostBytes) return undefined
   return { host: name, address: layout.address, settings }
+}
+
+/** Reads the user that etcd runs as, which nothing on an empty host may show. Returns undefined if it is unknown. */
+export async function readOwnerToSave({ remote, layout }: EtcdHost): Promise<string | undefined> {
+  const read = await attempt(() => readOwner(remote, layout))
+  return ('value' in read && read.value) || undefined
 }
 
 /** Keeps only settings that are known to be harmless, because a manifest is not encrypted. Keys appear only as paths. */

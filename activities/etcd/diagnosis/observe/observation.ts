@@ -11,6 +11,7 @@ import type { ClusterHistory } from '../../backup/history/copy.ts'
 import type { WalSegment } from '../../access/host/wal-end.ts'
 import type { ObservedPatroni } from './patroni.ts'
 import type { ManagedEtcd } from '../../../../dsl/etcd/managed.ts'
+import type { BackupProblem } from '../../../../views/backup-verdict.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -289,10 +290,9 @@ export interface Observation {
   readonly patroni?: ObservedPatroni
   /** Set if another program manages the cluster. `problem` says why the work host cannot do its work, or is "". */
   readonly managed?: ManagedEtcd & { readonly problem: string }
-  /** The destinations whose continuous backup is behind. */
-  readonly lagging?: readonly Readonly<Record<'destination' | 'until', string>>[]
   /** The buckets that have neither `recipients` nor `unencrypted: true`. */
   readonly unencrypted?: Readonly<Record<'withheld' | 'inUse', readonly string[]>>
+  readonly backupProblems?: readonly BackupProblem[]
   /** Added by `withHistory`. */
   readonly history?: ClusterHistory
   /** The entries of `unknown` that may hide a copy with other writes. */

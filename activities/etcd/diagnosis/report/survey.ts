@@ -5,7 +5,7 @@ import { type Backups, findBackups } from '../../backup/snapshots/store.ts'
 import { backupLocations, backupWarnings } from '../../backup/snapshots/destinations.ts'
 import { inspection } from '../../quorum/status/inspection.ts'
 import { setAsideByRestore } from '../observe/moves.ts'
-import { certificate, databaseSeen, hostSeen, move, type Observation, way } from '../observe/observation.ts'
+import { certificate, databaseSeen, hostSeen, move, way } from '../observe/observation.ts'
 import { askingEachHostOnce, observe, type Parts } from '../observe/observe.ts'
 import { diagnose } from '../rules/diagnose.ts'
 import { planRemedies } from '../../../engine/action/check-remedies.ts'
@@ -18,8 +18,14 @@ import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { withHistory } from '../observe/history.ts'
 import { adviceFields, adviceOf } from '../../../engine/action/advice.ts'
 import { withExportedTimeline } from '../../backup/snapshots/exported.ts'
+import { assessBackups } from '../../backup/verdict/assess.ts'
+import { judgeBackups } from '../../backup/verdict/verdict.ts'
+import { withLineage } from '../../backup/snapshots/repository.ts'
+import { startClock } from '../../backup/snapshots/clock.ts'
+import { backupVerdict } from '../../../../views/backup-verdict.ts'
+import { clusterOfMembers } from '../rules/recovery.ts'
+import { recoveryObstacles } from '../rules/backups.ts'
 import { unencryptedBuckets } from '../../backup/snapshots/unencrypted.ts'
-import { findLagging } from '../../backup/continuous/chain-end.ts'
 
 const text = z.string()
 
@@ -28,6 +34,7 @@ export const surveyed = z.strictObject({
   summary: text.describe('One-line summary of the cluster'),
   warnings: z.array(text).describe('Risks found in the inventory, such as backups stored only on members'),
   ...adviceFields,
+  backupVerdict: backupVerdict.describe('Whether the cluster could be recovered from its backups'),
   workHost: z.string().describe('The work host of a managed cluster; "" for other clusters'),
   history: clusterHistory.describe('The place of each copy of the data in the history of the cluster'),
   moves: z.array(move).describe('Moves that were interrupted'),
@@ -80,7 +87,10 @@ export const survey = defineAction({
   timeoutMs: 15 * 60_000,
   run: async ({ cluster: name, hash, plan, inventory: setup }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const seen = await observeWithHistory({ cluster, context: askingEachHostOnce(context) }, { hash, setup })
+    const { assessed, ...seen } = await observeWithHistory(
+      { cluster, context: askingEachHostOnce(context) },
+      { hash, setup },
+    )
     const found = diagnose(seen, (host, script) => sshLine(context.inventory, host, script))
     const findings = plan ? await planRemedies(found, name, context) : found
     const closed = seen.running.flatMap((each) => each.closed || [])
@@ -92,6 +102,10 @@ export const survey = defineAction({
         findings,
       ),
       summary: clusterSummary(seen),
+      backupVerdict: judgeBackups(assessed.holdings, {
+        ...assessed.circumstances,
+        obstacles: recoveryObstacles(findings),
+      }),
       workHost: cluster.managed?.workHost ?? '',
       warnings: backupWarnings(cluster),
       findings: [...findings],
@@ -119,38 +133,44 @@ export const survey = defineAction({
 /** A backup destination that hangs must not hold up a diagnosis. */
 const listingMs = 30_000
 
-export async function observeWithHistory(
-  scope: ClusterScope,
-  parts: Omit<Parts, 'details'>,
-): Promise<Observation> {
+export async function observeWithHistory(scope: ClusterScope, parts: Omit<Parts, 'details'>) {
   const { context, cluster } = scope
   const list = (signal: AbortSignal) =>
     findBackups({ ...context, signal }, cluster.name, backupLocations(cluster, context))
   const late = () => new ActionError(`The backups were not listed within ${listingMs / 1000} s.`)
-  const [seen, listed] = await Promise.all([
+  const [seen, clock, listed] = await Promise.all([
     observe(context, cluster, { ...parts, details: true }),
+    startClock(context, cluster),
     attempt(() => withinTime({ ms: listingMs, signal: context.signal }, list, late)),
   ])
   const found: Backups =
     'value' in listed
       ? await withExportedTimeline(scope, listed.value)
-      : { backups: [], timelines: [], silent: [], unknown: [] }
+      : {
+          backups: [],
+          timelines: [],
+          silent: backupLocations(cluster, context).map(({ host }) => host),
+          unknown: [],
+        }
   // Unreachable hosts have findings of their own.
   const silent = found.silent.filter(
     (name) => !seen.hosts.some(({ host, reachable }) => host === name && !reachable),
   )
   const unread = 'why' in listed ? [listed.why] : silent.length > 0 ? found.unknown : []
-  const isServing = 'value' in listed && seen.etcd.quorumLives === 'yes'
-  const { lagging = [], unknown = [] } = isServing ? await findLagging(scope, found, seen.etcd.clusterId) : {}
-  return withHistory(
-    scope,
-    {
-      ...seen,
-      ...('value' in listed && { unencrypted: unencryptedBuckets(cluster, found) }),
-      lagging,
-      unknown: [...seen.unknown, ...unread, ...unknown],
-    },
-    found,
-    parts.hash,
-  )
+  const repository = withLineage(scope, found, seen.etcd.clusterId || clusterOfMembers(seen.hosts))
+  const assessed = await assessBackups(scope, repository, {
+    now: clock.now(),
+    isServing: seen.etcd.quorumLives === 'yes',
+  })
+  const unknown = [...seen.unknown, ...unread, ...assessed.holdings.unknown.slice(found.unknown.length)]
+  const backupProblems = assessed.verdict.problems
+  return {
+    ...(await withHistory(
+      scope,
+      { ...seen, backupProblems, unknown, unencrypted: unencryptedBuckets(cluster, found) },
+      found,
+      parts.hash,
+    )),
+    assessed,
+  }
 }

@@ -2,7 +2,8 @@ import { judgeSetup } from './inventory.ts'
 import { explain, type RuleFinding, found, upkeep, type FindingContext } from '../../findings/explain.ts'
 import { run } from '../../findings/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
-import { judgeHistory, judgeBackupLag, judgeBuckets } from './history.ts'
+import { judgeHistory } from './history.ts'
+import { backupFindings } from './backups.ts'
 import { judgeDisks, judgeHosts, judgeLeftovers, nextStartFindings } from './hosts.ts'
 import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
@@ -55,8 +56,7 @@ function withQuorum(seen: Observation): readonly RuleFinding[] {
     ...judgeHosts(seen),
     ...judgeSpace(seen),
     ...judgePatroni(seen),
-    ...judgeBackupLag(seen),
-    ...judgeBuckets(seen),
+    ...backupFindings(seen),
     ...judgeVersions(seen),
     ...judgeSize(seen),
     ...judgeLeftovers(seen),

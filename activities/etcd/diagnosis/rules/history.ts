@@ -1,5 +1,5 @@
 import { copyText, lostCopies, type PlacedCopy, movedAside } from '../../backup/history/copy.ts'
-import { found, type RuleFinding, upkeep } from '../../findings/explain.ts'
+import { found, type RuleFinding } from '../../findings/explain.ts'
 import { afterRepair, run, type RunProposal } from '../../findings/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 import { confirming } from './replacement.ts'
@@ -15,15 +15,6 @@ export const restoreOver = ({ hosts }: Observation, inputs: RunProposal['inputs'
   ...run('etcd-restore-over', { ...inputs, ...confirming(hosts) }),
   discards: 'writes',
 })
-
-export const judgeBackupLag = ({ lagging = [] }: Observation): readonly RuleFinding[] =>
-  lagging.map((one) => upkeep(found('backup-lags', one)))
-
-export const judgeBuckets = ({ unencrypted }: Observation): readonly RuleFinding[] =>
-  [
-    ...(unencrypted?.withheld ?? []).map((destination) => found('bucket-withheld', { destination })),
-    ...(unencrypted?.inUse ?? []).map((destination) => found('bucket-unencrypted', { destination })),
-  ].map((one) => upkeep(one))
 
 /** Diagnoses a cluster that is serving, but has lost committed writes. */
 export function judgeHistory(seen: Observation): RuleFinding | undefined {

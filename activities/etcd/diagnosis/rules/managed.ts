@@ -4,7 +4,8 @@ import { type Finding, manualRemedy } from '../../../engine/action/finding.ts'
 import { explain, type FindingContext, found, type RuleFinding, upkeep } from '../../findings/explain.ts'
 import type { Proposal } from '../../findings/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
-import { judgeHistory, judgeBackupLag, judgeBuckets } from './history.ts'
+import { judgeHistory } from './history.ts'
+import { backupFindings } from './backups.ts'
 import { judgeDisks, judgeHosts } from './hosts.ts'
 import { judgePatroni } from './patroni.ts'
 import { judgeSpace } from './quota.ts'
@@ -13,6 +14,7 @@ import { judgeSize, judgeVersions } from './versions.ts'
 /** The remedies that control neither a process nor the membership. A test compares them with their actions' needs. */
 export const managedRemedies = [
   'etcd-maintenance',
+  'etcd-backup',
   'etcd-accept-loss',
   'etcd-export-snapshot',
   'etcd-resume-patroni',
@@ -59,9 +61,7 @@ export function diagnoseManaged(
       ? [upkeep(found('work-host-unusable', { host: managed.workHost, why: managed.problem }))]
       : []),
     ...(lost === 'no'
-      ? [judgeBackupLag, judgeBuckets, judgeSpace, judgePatroni, judgeVersions, judgeSize].flatMap((rule) =>
-          rule(seen),
-        )
+      ? [backupFindings, judgeSpace, judgePatroni, judgeVersions, judgeSize].flatMap((rule) => rule(seen))
       : []),
   ].filter(({ code }) => code !== 'patroni-undeclared')
   return [

@@ -22,6 +22,7 @@ import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { askStatus } from '../../backup/snapshots/member-status.ts'
 import { tagOf } from '../../backup/snapshots/snapshot.ts'
 import { sha256Of } from '../../../common/sha256.ts'
+import { readClusterTime } from '../../backup/snapshots/clock.ts'
 
 export const copy = defineAction({
   name: 'dir.copy',
@@ -99,7 +100,9 @@ export const copy = defineAction({
       }
       const { binDir } = target.layout
       const member = { endpoint, access, layout, binDir, bytesPerSecond, kept, onProgress }
-      const begunAt = new Date().toISOString()
+      const begunAt = new Date(
+        keepSnapshot ? (await readClusterTime(context, target.cluster)).ms : Date.now(),
+      ).toISOString()
       const now = keepSnapshot
         ? await ifAnswered(endpoint.readThroughQuorum({ signal: context.signal }))
         : undefined

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { RefusedError } from '../../../common/failure.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { defineAction } from '../../../engine/action/action.ts'
-import { requirePoint, targetInputs, restoreTarget } from '../../backup/continuous/find-point.ts'
+import { requirePoint, targetInputs, readRestoreTarget } from '../../backup/continuous/find-point.ts'
 import { latest, noPoint, restorePoint } from '../../backup/continuous/point.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
 import { findBeforeDeletion, hasRevision } from './last-deletion.ts'
@@ -27,11 +27,11 @@ export const keysLocate = defineAction({
   timeoutMs: 2 * 60 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async (asked, context) => {
-    const [selection, target] = [selectionOf(asked), restoreTarget(asked)]
+    const cluster = clusterNamed(context.inventory, asked.cluster)
+    const [selection, target] = [selectionOf(asked), await readRestoreTarget(context, cluster, asked)]
     const endpoint = await findHealthyEndpoint(context, asked.cluster)
     const keyspace = endpoint.keyspace(context.signal)
     const now = await keyspace.now()
-    const cluster = clusterNamed(context.inventory, asked.cluster)
     const workHost = cluster.managed?.workHost ?? ''
     const inHistory = (revision: number, more: string) => ({
       inHistory: true,

@@ -14,6 +14,7 @@ import { readDataDirectories } from '../../access/host/data-directories.ts'
 import { etcdHost } from '../../access/host/etcd-host.ts'
 import { durableFunctions, plainName } from '../../../host/files/shell-functions.ts'
 import { readClusterId } from '../../backup/snapshots/repository.ts'
+import { readClusterTime } from '../../backup/snapshots/clock.ts'
 
 /** The point at which a new timeline branches off from its parent. */
 export const branchPoint = z.strictObject({
@@ -67,7 +68,10 @@ export const timelineBegin = defineAction({
       ? await readClusterId(context, entry)
       : (await readDataDirectories(remote, layout)).inPlace?.identity?.clusterId
     if (!clusterId) throw new ActionError(`There is no restored data in ${layout.dataDir} on ${first}.`)
-    const beganMs = Date.now()
+    const { ms: beganMs } = await readClusterTime(context, {
+      ...entry,
+      members: Object.fromEntries(hosts.map((host) => [host, host])),
+    })
     const id = clusterId === clusterIdOf(branch.replaces) ? `${clusterId}-${beganMs}` : clusterId
     const run = context.run.key
     const made = {

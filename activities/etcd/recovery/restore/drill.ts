@@ -14,7 +14,9 @@ import { backupLocations } from '../../backup/snapshots/destinations.ts'
 import type { BackupManifest } from '../../backup/snapshots/manifest.ts'
 import { etcdHost, type EtcdHost } from '../../access/host/etcd-host.ts'
 import { countOf } from '../../../../dsl/util/text.ts'
-import { needsBesides } from './needs.ts'
+import { needsBesides } from '../../backup/verdict/needs.ts'
+import { recordDefect, withdrawDefects } from '../../backup/snapshots/checks.ts'
+import { directoryOf } from '../../backup/snapshots/files.ts'
 import { openToken, tokenFits, tokenDecryptable } from '../../backup/snapshots/server-token.ts'
 import { withScratchEtcd } from '../../access/temporary/scratch.ts'
 import { sha256Of } from '../../../common/sha256.ts'
@@ -23,7 +25,7 @@ import { receivedDirectory } from '../../access/host/places.ts'
 export const backupDrill = defineAction({
   name: 'backup.drill',
   title: 'test a backup by restoring it',
-  doc: "Restores a decrypted backup to a temporary directory on a host and starts a temporary single-member etcd from it. Compares the revision, key count and key hash with the backup's manifest, and a sample of keys with the running cluster. Checks that a saved server token matches the data. Removes the restored data afterwards. Does not change the cluster.",
+  doc: "Restores a decrypted backup to a temporary directory on a host and starts a temporary single-member etcd from it. Compares the revision, key count and key hash with the backup's manifest, and a sample of keys with the running cluster. Checks that a saved server token matches the data. Removes the restored data afterwards. A failure is recorded with the backup. Does not change the cluster.",
   effect: 'change',
   needs: ['workHost'],
   unattended: true,
@@ -39,9 +41,14 @@ export const backupDrill = defineAction({
       .max(500)
       .default(50)
       .describe('Number of keys to compare with the running cluster'),
+    isFallback: z
+      .boolean()
+      .default(false)
+      .describe('Set if a newer backup is unusable, so that the drill does not count as passed'),
   }),
   output: z.strictObject({
     ok: z.boolean().describe('True if no differences were found'),
+    isFallback: z.boolean().default(false).describe('The same as the input'),
     problems: z.array(z.string()).describe('The differences found'),
     notCompared: z.array(z.string()).describe('Comparisons that were skipped and why'),
     needs: z.array(z.string()).describe('What a restore onto new hosts needs besides this backup'),
@@ -54,7 +61,7 @@ export const backupDrill = defineAction({
   example: { cluster: 'demo', host: 'host-4', path: '/var/lib/quorate/restore/demo.db', sha256: '9f86d081…' },
   timeoutMs: 2 * 60 * 60_000,
   preconditions: [loginReadable, tokenDecryptable, programsInstalled, drillPossible],
-  run: async ({ cluster: name, host: hostName, path, sha256, sample }, context) => {
+  run: async ({ cluster: name, host: hostName, path, sha256, sample, isFallback }, context) => {
     const place = etcdHost({ cluster: name, host: hostName }, context)
     const { cluster, remote: host } = place
     // If the host dies during the drill, snapshot.discard removes this directory.
@@ -74,15 +81,25 @@ export const backupDrill = defineAction({
         `${path} on ${hostName} is not the expected snapshot (SHA-256 ${file.sha256}, expected ${sha256}).`,
         { precondition: 'drill-possible' },
       )
-    const { backups } = await findBackups(context, name, backupLocations(cluster, context))
-    const manifest = backups.find((each) => each.manifest.sha256 === sha256)?.manifest
+    const { backups, checks = [] } = await findBackups(context, name, backupLocations(cluster, context))
+    const copies = backups.filter((each) => each.manifest.sha256 === sha256)
+    const manifest = copies[0]?.manifest
     const judged = judgeAgainstManifest(restored, file.revision, manifest)
     const live = await compareWithCluster(context, name, restored.revision, sampledKeys(lines))
     const problems = [...judged.problems, ...live.problems, ...(await checkToken(place, path, manifest))]
+    const failed = checks.filter(({ record }) => record.result === 'failed' && record.file === manifest?.file)
+    if (problems.length === 0) await withdrawDefects(context, failed)
+    for (const { manifest: saved, ...copy } of problems.length > 0 ? copies : []) {
+      // The record is not encrypted, so it names no keys.
+      const why =
+        judged.problems.join(' ') || 'Its keys or its server token differ from those of the cluster.'
+      const where = { host: copy.host, directory: directoryOf(copy.path) }
+      await recordDefect(context, where, { cluster: name, file: saved.file, result: 'failed', why })
+    }
     const notCompared = [...judged.notCompared, ...live.notCompared]
     const { revision, keys, kvHash, version } = restored
-    const data = { revision, keys, kvHash, version, needs: needsBesides(manifest, place) }
-    return { ok: problems.length === 0, problems, notCompared, sampled: live.sampled, ...data }
+    const data = { revision, keys, kvHash, version, needs: needsBesides(manifest, cluster) }
+    return { ok: problems.length === 0, isFallback, problems, notCompared, sampled: live.sampled, ...data }
   },
 })
 

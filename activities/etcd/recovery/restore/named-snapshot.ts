@@ -1,11 +1,11 @@
-import { isAbsolute } from 'node:path'
+import { basename, isAbsolute } from 'node:path'
 import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { workersMachine } from '../../../../dsl/inventory/workers-machine.ts'
 import { attempt } from '../../../common/failure.ts'
 import { decryption } from '../../backup/snapshots/age.ts'
-import { directoryOf, type DestinationContext, readableAt } from '../../backup/snapshots/files.ts'
-import { type Backup, findBackups, readManifest } from '../../backup/snapshots/store.ts'
+import { type DestinationContext, readableAt } from '../../backup/snapshots/files.ts'
+import { type Backup, readManifest } from '../../backup/snapshots/store.ts'
 import { cutOff, lacksHash, openSnapshot, type Packing } from '../../backup/snapshots/unpack.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { type BackupView, viewOf } from '../../backup/snapshots/view.ts'
@@ -59,12 +59,9 @@ export async function findSnapshot(
 }
 
 async function manifestOf(context: DestinationContext, cluster: string, host: string, path: string) {
-  if (!isNoHost(host)) {
-    const { backups } = await findBackups(context, cluster, [{ host, directory: directoryOf(path) }])
-    return backups.find((backup) => backup.path === path)
-  }
   const manifest = await readManifest(readableAt(context, cluster, host), `${path}.json`)
-  return manifest && { host, path, manifest, present: true }
+  const isOfFile = isNoHost(host) || (manifest?.cluster === cluster && manifest.file === basename(path))
+  return manifest && isOfFile ? { host, path, manifest, present: true } : undefined
 }
 
 /** Returns warnings for a missing manifest and a missing hash. */

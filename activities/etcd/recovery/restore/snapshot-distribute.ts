@@ -16,10 +16,10 @@ import {
   plainName,
   removeArgv,
 } from '../../../host/files/shell-functions.ts'
-import type { Backup } from '../../backup/snapshots/store.ts'
+import { type Backup, findBackupDefect } from '../../backup/snapshots/store.ts'
 import { backupView } from '../../backup/snapshots/view.ts'
 import { allOf, yes } from '../../../common/answer.ts'
-import { ActionError } from '../../../common/failure.ts'
+import { ActionError, attempt } from '../../../common/failure.ts'
 import { hasRoom, measureSize } from '../../../host/inspect/room.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
@@ -125,7 +125,14 @@ export const snapshotDistribute = defineAction({
     // Once the source's own copy is removed, a retry cannot send it again. An interim note has the result for that.
     const interim = { ...asked, discarding: true }
     const noted = isSourceOnly ? distributed.safeParse(await readSent(context, interim)).data : undefined
-    const output = noted ?? (await distribute(context, cluster, asked, found))
+    const output =
+      noted ??
+      (await distribute(context, cluster, asked, found).catch(async (error: unknown) => {
+        const { backup } = found
+        // Only reading the original shows whether it is to blame. That records its damage.
+        if (backup && !context.signal.aborted) await attempt(() => findBackupDefect(context, backup))
+        throw error
+      }))
     if (isSourceOnly) {
       await noteSent(context, interim, output)
       await discard(context.host(asked.host), context)

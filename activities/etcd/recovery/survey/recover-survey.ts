@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { defineAction } from '../../../engine/action/action.ts'
-import { describeBackups } from '../../backup/snapshots/view.ts'
+import { describeBackups, forOutput, newestUsable } from '../../backup/snapshots/view.ts'
 import { findLatestPoint } from '../../backup/continuous/point.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { compareCopies } from './compare-copies.ts'
@@ -17,6 +17,7 @@ import { historyToRecover } from './lost-history.ts'
 import { lostCopies } from '../../backup/history/copy.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
 import { withinTime } from '../../../common/within-time.ts'
+import { assessBackups } from '../../backup/verdict/assess.ts'
 
 const mostBytes = 16 * 2 ** 20
 
@@ -68,13 +69,18 @@ export const recoverSurvey = defineAction({
     const lost = historyToRecover(seen)
     const found = lost ? preferring(listed, lost) : listed
     const hosts = seen.hosts.map(hostViewOf)
-    const [{ backups, newest, unknown, unreadHosts }, compared] = await Promise.all([
-      describeBackups(context, found, verify, defer === 'nothing' ? Infinity : mostBytes),
+    const [{ found: checked, backups, newest, unknown, unreadHosts }, compared] = await Promise.all([
+      describeBackups(context, found, verify, defer === 'nothing' ? {} : { mostBytes }),
       compare ? compareCopies({ context, cluster }, hosts) : { differ: '', unknown: [] },
     ])
     const find = (read: 'all' | 'end', signal = context.signal) =>
       findLatestPoint({ ...context, signal }, cluster, found, newest, { read })
-    const named = await find('end')
+    // Asking members that are down for the time would delay the recovery, and its choice does not depend on a clock.
+    const known = { isServing, now: { ms: Date.now() } }
+    const [named, { verdict }] = await Promise.all([
+      find('end'),
+      assessBackups({ context, cluster }, checked, known),
+    ])
     const limits = { ms: defer === 'nothing' ? 60_000 : 3000, signal: context.signal }
     const late = () => new ActionError(`The continuous backup was not verified within ${limits.ms / 1000} s.`)
     const read =
@@ -86,14 +92,23 @@ export const recoverSurvey = defineAction({
     return reportRecovery(seen, {
       timeline: (found.isConfirmed && eras[0]?.id) || '',
       lineage: eras.map((era) => era.clusterId),
-      backups,
+      backups: forOutput(backups, newest),
+      backupVerdict: verdict,
+      savedOwner: newestUsable(checked)?.manifest.owner ?? '',
       unreadHosts,
       newestBackup: newest,
       // A restore looks again for later changes if there are none, and would find the backups of the wrong history.
       ...(point && (!lost || point.changesPath !== '') && { point }),
       claimedRevision: named?.changesPath ? named.revision : 0,
       differ: compared.differ,
-      unknown: [...unknown, ...compared.unknown, ...('why' in read ? [read.why] : [])],
+      unknown: [
+        ...unknown,
+        ...verdict.problems.flatMap(({ code, destination, message }) =>
+          code === 'backup-missing' || (code === 'backup-gap' && !destination) ? message : [],
+        ),
+        ...compared.unknown,
+        ...('why' in read ? [read.why] : []),
+      ],
     })
   },
 })

@@ -15,6 +15,7 @@ import { countOf } from '../../../../dsl/util/text.ts'
 import { judgeHistory } from '../../diagnosis/rules/history.ts'
 import { conflictsOf, historyToRecover } from './lost-history.ts'
 import { sentences } from '../../../engine/action/finding.ts'
+import type { BackupVerdict } from '../../../../views/backup-verdict.ts'
 
 /** Inputs to the recovery report other than the observed cluster state. */
 export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
@@ -24,6 +25,9 @@ export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
   readonly unreadHosts: readonly string[]
   readonly point?: RestorePoint
   readonly claimedRevision?: number
+  readonly backupVerdict?: BackupVerdict
+  /** The user that etcd ran as when the newest backup was taken. */
+  readonly savedOwner?: string
   /** A sentence that lists stopped members with differing data; "" if no difference was found. */
   readonly differ: string
   readonly unknown: readonly string[]
@@ -94,7 +98,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     ...known,
     lossByHost: Object.fromEntries(hosts.map((host) => [host.host, survivorLoss(host, known)])),
     startable: hostsThat(seen, 'startable').map(({ host }) => host),
-    owner: mostCommon(hosts.map(({ owner }) => owner)),
+    owner: mostCommon(hosts.map(({ owner }) => owner)) || (kept.savedOwner ?? ''),
     byHost: Object.fromEntries(hosts.map((host) => [host.host, host])),
     unreachable: hosts.filter(({ reachable }) => !reachable).map(({ host }) => host),
     unread: unreadOf(hosts),
@@ -102,6 +106,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     timeline: kept.timeline,
     lineage: kept.lineage,
     backups: [...backups],
+    ...(kept.backupVerdict && { backupVerdict: kept.backupVerdict }),
     newestBackup,
     point,
     claimedRevision,

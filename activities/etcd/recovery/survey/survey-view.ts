@@ -9,6 +9,7 @@ import { noPoint, restorePoint } from '../../backup/continuous/point.ts'
 import { losesByWay, needlessRestore, survivorLoss } from './sentences.ts'
 import { finding } from '../../../engine/action/finding.ts'
 import { placedCopy } from '../../backup/history/copy.ts'
+import { backupVerdict } from '../../../../views/backup-verdict.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -152,7 +153,8 @@ export const survey = z.strictObject({
   partial: z.boolean().default(false).describe('True if `defer` left a file unread'),
   unmounted: z.array(text).default([]).describe('Hosts of members whose data disk is not mounted'),
   startable: z.array(text).describe('Hosts of stopped members that still have their data and can be started'),
-  backups: z.array(backupView).describe('Backups, newest first'),
+  backups: z.array(backupView).describe('The newest 200 backups, newest first'),
+  backupVerdict: backupVerdict.optional().describe('Whether the cluster could be recovered from its backups'),
   timeline: text
     .default('')
     .describe('The timeline of the cluster; "" if it cannot be determined from any host'),
