@@ -13,12 +13,13 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs'
+import { open, writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { errorCodeOf } from '../dsl/util/text.ts'
 
 /**
- * Changes files on this machine. When a function returns, its change survives a power failure. The functions are
- * synchronous, so nothing else in the process sees a file half-written. `durable-functions.sh` does the same on hosts.
+ * Changes files on this machine. When a function returns, its change survives a power failure. The functions other than
+ * `createFileFrom` are synchronous, so nothing else in the process sees a file half-written. `durable-functions.sh` does the same on hosts.
  */
 
 type Content = string | Uint8Array
@@ -46,14 +47,42 @@ export const replaceFile = (path: string, content: Content, options: FileOptions
 /** Creates a file with its whole content. Throws an error with the code `EEXIST` if it exists. */
 export const createFile = (path: string, content: Content, options: FileOptions = {}): void =>
   throughDraft(path, content, options, (draft) => {
-    try {
-      linkSync(draft, path)
-    } catch (error) {
-      // FAT and some shared folders have no hard links. Source: link(2), EPERM.
-      if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(errorCodeOf(error))) throw error
-      write(path, 'wx', content, options)
-    }
+    if (!tryLink(draft, path)) write(path, 'wx', content, options)
   })
+
+/** Like `createFile`, for content of any size. If `content` throws, nothing is created. */
+export async function createFileFrom(
+  path: string,
+  content: AsyncIterable<Uint8Array>,
+  { mode }: Pick<FileOptions, 'mode'>,
+): Promise<void> {
+  const draft = draftOf(path)
+  const file = await open(draft, 'wx', mode)
+  try {
+    await writeFile(file, content)
+    await file.sync()
+    if (!tryLink(draft, path)) {
+      // Take the name first, because a rename would replace another file.
+      write(path, 'wx', '', {})
+      renameSync(draft, path)
+    }
+  } finally {
+    await file.close()
+    rmSync(draft, { force: true })
+  }
+  flushDirectory(dirname(path))
+}
+
+/** Returns false without hard links, as on FAT and some shared folders. Source: link(2), EPERM. */
+function tryLink(from: string, to: string): boolean {
+  try {
+    linkSync(from, to)
+    return true
+  } catch (error) {
+    if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(errorCodeOf(error))) throw error
+    return false
+  }
+}
 
 /** Writes a file in place, which preserves its links, owner and mounts. A power failure meanwhile can damage it. */
 export function overwriteFile(path: string, content: Content, options: FileOptions = {}): void {
@@ -91,14 +120,16 @@ export const isDraft = (name: string): boolean => name.startsWith(DRAFT)
 
 const DRAFT = '.quorate-new-'
 
+/** Several processes may share the directory. */
+const draftOf = (path: string): string => `${dirname(path)}/${DRAFT}${randomUUID()}`
+
 function throughDraft(
   path: string,
   content: Content,
   options: FileOptions,
   name: (draft: string, path: string) => void,
 ): void {
-  // Several processes may share the directory.
-  const draft = `${dirname(path)}/${DRAFT}${randomUUID()}`
+  const draft = draftOf(path)
   try {
     write(draft, 'wx', content, options)
     name(draft, path)

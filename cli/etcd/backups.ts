@@ -16,10 +16,19 @@ if a destination is unreachable or a backup is broken.`,
     cluster: { short: 'c', value: 'NAME', help: 'same as CLUSTER' },
     inventory: { value: 'FILE', help: 'the inventory file' },
     verify: { help: 'read every backup and every stored change' },
+    save: { value: 'FILE', help: 'save the newest intact backup as FILE, and its manifest as FILE.json' },
+    dest: { value: 'DEST', help: 'for --save: the destination to take it from' },
+    path: { value: 'PATH', help: 'for --save: the path of another backup' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 1 },
-  async run({ positionals: [first], flags, terminal, environment }) {
+  async run(invocation) {
+    const {
+      positionals: [first],
+      flags,
+      terminal,
+      environment,
+    } = invocation
     const named = first ?? flags.text('cluster')
     const { seeInventory } = await import('../files/current-inventory.ts')
     const file = inventoryFile(flags.text('inventory'), environment)
@@ -32,6 +41,8 @@ if a destination is unreachable or a backup is broken.`,
     if (named !== undefined && !names.includes(named)) throw unknownName('cluster', named, names)
     const { readBackups } = await import('./read-backups.ts')
     const chosen = named === undefined ? names : [named]
+    if (['save', 'dest', 'path'].some((flag) => flags.text(flag) !== undefined))
+      return (await import('./save-backup.ts')).saveBackup(seen.inventory, chosen, invocation)
     const clusters = await readBackups(seen.inventory, chosen, flags.on('verify'))
     const rows = clusters.flatMap(({ cluster, backups: all }) =>
       all.map(({ takenAt, revision, sizeBytes, state, ownership, host, path }) => [

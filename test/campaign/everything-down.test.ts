@@ -29,7 +29,7 @@ const page = readFileSync(join(packageRoot(), 'docs/how-to/everything-down.md'),
   'demo',
 )
 const typed = [...page.matchAll(/```sh\n([^]*?)```/g)].flatMap(([, block = '']) => block.trim().split(/\n */))
-const [preamble, tries, day] = [typed.slice(0, 2), typed.slice(2, 4), typed.slice(4)]
+const [preamble, tries, day] = [typed.slice(0, 2), typed.slice(2, 5), typed.slice(5)]
 
 let world: World
 let machine: string
@@ -64,8 +64,6 @@ beforeAll(async () => {
   )
   const { outputs } = await (await startRun(world.connection, 'etcd-backup', { cluster: 'demo' })).result()
   takenAt = textOf(outputs['takenAt'])
-  for (const end of ['', '.json'])
-    copyFileSync(`${textOf(outputs['path'])}${end}`, kit('backups', `demo.db.age${end}`))
 
   const { ssh } = inventory.defaults
   for (const file of ['identity', 'knownHosts']) {
@@ -124,7 +122,7 @@ async function expectTyped(line: string | undefined, code: number, text: string)
   if (ended.code !== code || !ended.said.includes(text)) throw new Error(JSON.stringify(ended))
 }
 
-test('the kit is tried while all is well', async () => {
+test('the kit is tried and gets a backup while all is well', async () => {
   for (const line of tries) expect(await type(line)).toMatchObject({ code: 0 })
 })
 
