@@ -8,6 +8,7 @@ import {
   type FoundInventory,
   inventoryWith,
 } from '../../activities/etcd/diagnosis/discover/found-inventory.ts'
+import { type AddedBackups, addBackups } from '../../dsl/inventory/add-backups.ts'
 import { withContent } from '../../dsl/inventory/inventory-content.ts'
 import { rootOf } from '../../dsl/inventory/inventory-edit.ts'
 import { readInventory } from '../../dsl/inventory/inventory-file.ts'
@@ -46,8 +47,14 @@ const head = `# Clusters, their members' hosts, and how to reach them. Generated
 
 `
 
-/** Returns the inventory text with the discovered values merged in. Throws `InputError` if the result is invalid. */
-export function discoveredText({ file, text, content }: PresentInventory, found: FoundInventory): string {
+/**
+ * Returns the inventory text with the discovered values merged in, and a `backup` section for each discovered cluster
+ * that has none. Throws `InputError` if the result is invalid.
+ */
+export function discoveredText(
+  { file, text, content }: PresentInventory,
+  found: FoundInventory,
+): AddedBackups {
   const wanted = inventoryWith(content, found)
   const edited =
     text === undefined ? { ok: true, text: `${head}${blockYaml(wanted)}\n` } : withContent(text, wanted)
@@ -57,7 +64,10 @@ export function discoveredText({ file, text, content }: PresentInventory, found:
     )
   const place = { baseDirectory: dirname(resolve(file)), home: homedir() }
   const checked = readInventory({ file, text: edited.text, ...place })
-  if (checked.ok) return edited.text
+  if (checked.ok) {
+    const lacking = Object.keys(found.clusters).filter((name) => !checked.value.clusters[name]?.backup)
+    return addBackups(edited.text, checked.value, lacking)
+  }
   throw invalidFile(
     'The discovered values would make the inventory invalid. It',
     file,

@@ -21,7 +21,8 @@ URL is an endpoint of a cluster that another program manages, such as https://10
 the command downloads the etcd binaries if this machine lacks them. See \`quorate docs managed\`.
 
 Nothing is changed on the hosts. The command shows each value with its source and asks before writing. The rest of
-the inventory is preserved. Without a terminal, it writes only if you pass --yes.
+the inventory is preserved. Without a terminal, it writes only if you pass --yes. A cluster without a \`backup\` section gets
+a continuous backup to two of its hosts, or to its work host.
 
 It then connects with the inventory and lists what is still missing (\`verified\` in JSON). Exits with code 1 if a cluster
 rejects the inventory's certificate or login. Other differences do not affect the exit code.`,
@@ -128,7 +129,7 @@ async function conclude(
 
   const chosen = await chosenCertificates(invocation, mode, present, discovery)
   const found = withWorkHost(withCredentials(discovery.found, chosen, auth), present, invocation)
-  const text = discoveredText(present, found)
+  const { text, notes: backups } = discoveredText(present, found)
   const differs = text !== present.text
   const file = relative('.', present.file)
   if (!isJson && differs) showChange(terminal, file, present.text, text)
@@ -144,8 +145,8 @@ async function conclude(
   const { values, remarks } = discovery
   const certificates = chosen.map(certificateJson)
   const json = { inventory: present.file, differs, written, found, values, remarks, certificates, text }
-  if (isJson) terminal.out(JSON.stringify({ ...json, verified }, null, 2))
-  else showEnd(terminal, { file, differs, written, mode, verified })
+  if (isJson) terminal.out(JSON.stringify({ ...json, backups, verified }, null, 2))
+  else showEnd(terminal, { file, differs, written, mode, backups, verified })
   return verified.some(({ access }) => access.is === 'no') ? exitCodes.failed : exitCodes.done
 }
 

@@ -65,16 +65,20 @@ interface End {
   readonly differs: boolean
   readonly written: boolean
   readonly mode: 'ask' | 'yes' | 'show'
+  /** What was set up for backups. */
+  readonly backups: readonly string[]
   readonly verified: readonly VerifiedCluster[]
 }
 
 /** Prints what was written, what is missing and what to do next. */
-export function showEnd(terminal: Terminal, { file, differs, written, mode, verified }: End): void {
+export function showEnd(terminal: Terminal, { file, differs, written, mode, backups, verified }: End): void {
   if (differs && !written) {
     terminal.out(`Nothing was written.${mode === 'show' ? ' Add --yes to write it.' : ''}`)
     return
   }
   for (const cluster of verified) showVerified(terminal, cluster)
+  for (const note of backups)
+    terminal.out(`\n${hanging(plainLine(note), terminal.size().columns, '', 0).join('\n')}`)
   if (verified.some(({ access }) => access.is === 'no')) {
     terminal.out(`\n${file} ${written ? 'was written' : 'is unchanged'}, but cannot be used yet.`)
     return

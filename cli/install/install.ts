@@ -15,7 +15,7 @@ import { answersFile, answersOf, readAnswers, readGivenFiles } from './answers.t
 import { installBinary, isProvided, provideTemporal } from './binaries.ts'
 import { writeFiles, makePrivate } from './files.ts'
 import { writeValues } from './helm.ts'
-import { copyInventory } from './inventory-copy.ts'
+import { copyInventory, setUpBackups } from './inventory-copy.ts'
 import { programOutput, searchPath, writeOnce } from './machine.ts'
 import { writePolicy } from './policy.ts'
 import { connectAsAdministrator, requireUnused, setUpPostgres } from './postgres.ts'
@@ -119,6 +119,7 @@ async function apply(prepared: Awaited<ReturnType<typeof prepare>>) {
   makePrivate(root, ['authority', 'operators', ...[...services, scheduler].map(({ name }) => name)], say)
   for (const [name, content] of copies?.files ?? [])
     writeOnce(`${root}/${name}`, content, name.includes('/') ? 0o600 : 0o644)
+  await setUpBackups(`${root}/inventory.yaml`, say)
   if (ca) writeOnce(`${root}/extra-ca.crt`, `${ca}\n`, 0o644)
   const { signers = {} } = writePolicy(root, answers, earlier)
   replaceFile(answersFile(root), stored, { mode: 0o600 })

@@ -25,3 +25,20 @@ test.each(['work/etcd/3.6.16', '.cache/quorate/etcd-3.5.35-linux-x64'])(
     expect(parse(String(files.get('inventory.yaml'))).clusters.prod.etcd.binDir).toBe(to)
   },
 )
+
+test.each([
+  [{ places: { first: { host: 'worker', directory: '/home/ada/work/backups' } } }, '/backups'],
+  [{ host: 'worker' }, '/backups'],
+  [{ directory: '/srv/etcd' }, '/srv/etcd'],
+  [{ directory: '/var/lib/quorate-worker/work/own' }, '/own'],
+])("the destination %j on the worker's machine is in its work directory", async (backup, directory) => {
+  const hosts = {
+    pod: { address: '10.0.0.1', ssh: { transport: 'none' } },
+    worker: { address: 'localhost', ssh: { transport: 'local' }, workDir: '/home/ada/work' },
+  }
+  const prod = { members: { m: 'pod' }, managed: { by: 'other', workHost: 'worker' }, backup }
+  writeFileSync(`${home}/backups.yaml`, JSON.stringify({ inventory: 1, hosts, clusters: { prod } }))
+  const { files } = await copyInventory(`${home}/backups.yaml`, false, () => {})
+  const copied = parse(String(files.get('inventory.yaml'))).clusters.prod.backup
+  expect((copied.places?.first ?? copied).directory).toBe(`/var/lib/quorate-worker/work${directory}`)
+})

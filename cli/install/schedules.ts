@@ -3,6 +3,7 @@ import { msToTs } from '@temporalio/common'
 import { requireWorker, type TemporalConnection } from '../../client/connection.ts'
 import { importSchedules, type parseSchedules } from '../../client/schedule-file.ts'
 import { createSchedule, listSchedules, requireAdmissible } from '../../client/schedule.ts'
+import { startRun } from '../../client/start-run.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { selectClusters } from '../../dsl/inventory/select-clusters.ts'
 import { systemOf } from '../../dsl/systems.ts'
@@ -14,6 +15,7 @@ import { currentUser } from '../identity.ts'
 import { accessOf } from '../../dsl/inventory/sections.ts'
 
 const longestStartMs = 4 * 60_000
+const firstBackup = 'the first backup of the installation'
 
 /** Waits for Temporal and a worker. Creates the `saved` schedules, or else the missing standard ones, and returns their names. */
 export async function setUpSchedules(
@@ -52,6 +54,11 @@ export async function setUpSchedules(
         await createSchedule(connection, request)
         created.push(name)
         say(`Scheduled ${name} at "${cron}" UTC.`)
+        // A continuous backup takes its first snapshot itself.
+        if (runbook !== systemOf(cluster).runbooks.backup || cluster.backup?.continuous) continue
+        const { inputs: given, by } = request
+        const first = { runbook, inputs: given, by, cluster: cluster.name, wait: true, reason: firstBackup }
+        say(`Started the first backup: ${await startRun(connection, first)}.`)
       }
     return created
   })
@@ -82,10 +89,6 @@ function standardSchedules(cluster: Cluster, at: number, say: (line: string) => 
   const [host = accessOf(cluster).workHost] = cluster.spares
   if (drill && !host)
     say(`${cluster.name} has no spare for drills. Schedule ${drill} with --input host=HOST.`)
-  if (backup && !cluster.backup)
-    say(
-      `${cluster.name} has no "backup" in the inventory, so its backups stay on ${accessOf(cluster).workHost ?? 'a member'} and are never pruned.`,
-    )
   const minute = (offset: number) => (7 * at + offset) % 60
   return [
     { runbook: backup, cron: `${minute(0)} */6 * * *`, inputs: {} },

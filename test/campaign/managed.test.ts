@@ -26,9 +26,8 @@ describe.each(
   let world: World
   let client: Etcd3
   let exported: Untyped
-  // The continuous backup may hold the lock for a snapshot of its own.
   const start = (runbook: string, inputs = {}) =>
-    startRun(world.connection, runbook, { cluster: 'demo', '@run': { wait: true }, ...inputs })
+    startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
   const run = async (runbook: string, inputs = {}): Promise<Untyped> =>
     (await (await start(runbook, inputs)).result()).outputs
   const verdictOf = async (runbook: string, inputs = {}) =>
@@ -49,6 +48,9 @@ describe.each(
     world = await startWorld({ spares: 0, version })
     client = otherClient(world.endpoints[0] ?? '')
     await discover(`http://${world.endpoints[0]}`)
+    // What discovery has set up works as it is.
+    await untilStored(world, 'worker')
+    expect(readdirSync(join(world.directory, 'work/backups')).join()).toContain('.db.json')
     const backup = { host: 'worker', directory: join(world.directory, 'backups'), continuous: true }
     editInventory(world.lab.inventory, ['clusters', 'demo', 'backup'], {
       ...backup,
@@ -205,6 +207,7 @@ describe.each(
     }).unref()
     await new Promise<void>((resolve) => balancer.listen(0, '127.0.0.1', resolve))
     await discover(`http://127.0.0.1:${(balancer.address() as AddressInfo).port}`, '--load-balanced')
+    await untilStored(world, 'worker')
     expect(await codes()).toEqual([])
     expect((await run('etcd-backup')).keys).toBe(await eventually(() => client.getAll().count()))
     await run('etcd-backup-drill', { host: 'worker' })

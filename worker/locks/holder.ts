@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '@temporalio/client'
+import { backupRequester } from '../../dsl/policy/signed.ts'
+import { systemOf } from '../../dsl/systems.ts'
 import { type LockAddress, lockId, lockLabel } from '../../dsl/program/lock.ts'
 import type { LockHolder, LockMemo } from '../../workflows/contract/lock.ts'
 import type { HolderRequest } from '../../workflows/contract/run-api.ts'
@@ -33,8 +35,14 @@ export async function findLockHolder(
 export async function holderOf(client: Client, address: LockAddress, memo: LockMemo): Promise<LockHolder> {
   const { run, key, runbook, by, sinceMs } = memo
   const running = (await describeActiveRun(client, run, key)) !== undefined
-  return { run, key, runbook, by, sinceMs, ...address, running }
+  return { run, key, runbook, by, sinceMs, ...address, running, ...brevityOf(memo) }
 }
+
+/** `quorate install` starts its first backups as `scheduler`. */
+export const brevityOf = ({ runbook, by }: Pick<LockMemo, 'runbook' | 'by'>): Pick<LockHolder, 'isBrief'> =>
+  runbook === systemOf().runbooks.backup && [backupRequester, 'scheduler'].includes(by)
+    ? { isBrief: true }
+    : {}
 
 /**
  * Returns an error message if the run does not hold the lock, or undefined if it does. While the server is

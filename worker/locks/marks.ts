@@ -9,7 +9,7 @@ import { listed } from '../../dsl/util/near.ts'
 import { isoTime, uncapitalized } from '../../dsl/util/text.ts'
 import type { LockHolder, LockMemo, MarksFound, MarksRequest } from '../../workflows/contract/lock.ts'
 import { queryHostLeases, type Asking, isLive, leaseTtlMs, type LeaseObservation } from './cluster-marks.ts'
-import { type OwnLocks, retryUntilResponse } from './holder.ts'
+import { brevityOf, type OwnLocks, retryUntilResponse } from './holder.ts'
 
 /**
  * A lock only excludes runs on the same Temporal server. A run that locks a cluster therefore also holds a lock lease
@@ -228,7 +228,7 @@ function holderAmong(cluster: string, foreign: readonly Mark[]): LockHolder | un
   const { run, key, runbook, by, sinceMs, machine, ageMs } = newest
   const hosts = live.filter((mark) => mark.key === key).map(({ host }) => host)
   const elsewhere = `That run belongs to another Quorate installation (worker on ${machine}) and holds a lock lease on ${listed(hosts.toSorted(), 5)}. If that installation is down, the lease expires in ${Math.ceil((leaseTtlMs - ageMs) / 1000)} s.`
-  return { run, key, runbook, by, sinceMs, cluster, running: true, elsewhere }
+  return { run, key, runbook, by, sinceMs, cluster, running: true, elsewhere, ...brevityOf(newest) }
 }
 
 const unknownText = (cluster: string, { silent }: LeaseObservation): string =>

@@ -20,6 +20,8 @@ export interface LockHolder extends LockMemo {
   readonly place?: number
   /** True if that run is still running. If not, its lock will be released soon. */
   readonly running: boolean
+  /** The run is a backup that Quorate started by itself. It never waits for a decision, so other runs queue behind it. */
+  readonly isBrief?: true
   /** Set if the run belongs to another Temporal server: a message describing its lock lease on the hosts. */
   readonly elsewhere?: string
 }

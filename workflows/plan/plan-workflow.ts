@@ -151,7 +151,11 @@ async function planned(
     ...defined({ lock, reach: loaded.reach }),
     ...(warnings.length > 0 && { warnings }),
     steps: made.steps.map((step) => ({ ...step, ...expected(step, durations) })),
-    ...defined({ cluster, lockedBy: own ?? marks?.holder, fingerprint: sight?.fingerprint }),
+    ...defined({
+      cluster,
+      lockedBy: [own, marks?.holder].find((one) => one && !one.isBrief) ?? undefined,
+      fingerprint: sight?.fingerprint,
+    }),
   }
   return { plan, loaded }
 }

@@ -95,6 +95,21 @@ describe('two starts on one cluster', () => {
     await first.result()
   })
 
+  test('a run waits unasked for a backup that Quorate started by itself', async () => {
+    const held = { cluster: template('${{ inputs.cluster }}') }
+    world.offer(program('etcd-backup', [uses('a', 'do')], held), { cluster })
+    const backup = await world.start('etcd-backup', { memo: { by: 'continuous backup' } })
+    await untilHeld(backup)
+    const second = await world.start('holds')
+    await untilStatus(
+      second,
+      'the second to queue',
+      ({ queuedBehind }) => queuedBehind?.run === backup.workflowId,
+    )
+    go()
+    await expect(second.result()).resolves.toMatchObject({ cluster })
+  })
+
   test('a run that waits gets the lock when it is free', async () => {
     const first = await world.start('holds')
     await untilHeld(first)

@@ -86,7 +86,7 @@ async function firstLock(
       return locks
     } catch (error) {
       if (!(error instanceof TakenError)) throw error
-      if (memoOf().wait !== true) throw locked(error, advice)
+      if (memoOf().wait !== true && !error.holder.isBrief) throw locked(error, advice)
       session.queued(error.holder)
       const { holder } = error
       await queue(session, () =>

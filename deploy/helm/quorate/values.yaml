@@ -61,3 +61,6 @@ installation:
     ui: docker.io/temporalio/ui:2.54.1
     proxy: docker.io/library/caddy:2
   proxyServiceType: LoadBalancer
+  # Holds the work directory and its backups, if the worker's machine is a host in the inventory. There is then one
+  # worker, unless accessMode is ReadWriteMany.
+  workVolume: { size: 50Gi, accessMode: ReadWriteOnce, storageClassName: '' }

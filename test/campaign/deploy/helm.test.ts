@@ -8,7 +8,7 @@ import { startPostgres } from '../../../lab/postgres.ts'
 import { allocatePorts } from '../../../lab/ports.ts'
 import { findTemporalServer } from '../../../lab/programs/temporal-server-programs.ts'
 import { quorateProcess } from '../../support/cli-process.ts'
-import { parseAllDocuments } from 'yaml'
+import { parse, parseAllDocuments } from 'yaml'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-helm-'))
 const chart = join(packageRoot(), 'deploy/helm/quorate')
@@ -69,7 +69,15 @@ test('an installation gives each pod its own secrets, and keeps those of the CA 
   writeFileSync(join(directory, 'key'), 'the SSH key')
   writeFileSync(
     inventory,
-    'inventory: 1\nhosts: { h1: { address: 127.0.0.1, ssh: { identity: key, knownHosts: key } } }\nclusters: { demo: { members: { a: h1 } } }',
+    `inventory: 1
+hosts:
+  h1: { address: 127.0.0.1, ssh: { identity: key, knownHosts: key } }
+  pod: { address: 127.0.0.2, ssh: { transport: none } }
+  worker: { address: localhost, ssh: { transport: local }, workDir: /home/ada/work }
+clusters:
+  demo: { members: { a: h1 } }
+  k3s: { members: { a: pod }, managed: { by: other, workHost: worker } }
+`,
   )
   const words = `install --helm ${root} --inventory ${inventory} --url https://q.example --operators ada,grace --with alerts
     --issuer https://login.example --client-id q --postgres postgres://postgres@127.0.0.1:${ports[0]}/postgres?sslmode=disable`
@@ -100,4 +108,34 @@ test('an installation gives each pod its own secrets, and keeps those of the CA 
     [],
   ])
   expect(holders('"secretName":"quorate-worker-files"')).toEqual(['quorate-worker'])
+
+  const { backup } = parse(readFileSync(join(root, 'inventory.yaml'), 'utf8')).clusters.k3s
+  const workDir = '/var/lib/quorate-worker/work'
+  expect(backup).toEqual({
+    places: { first: { host: 'worker', directory: `${workDir}/backups` } },
+    continuous: true,
+  })
+  const workerOf = async (...options: string[]) =>
+    parseAllDocuments(
+      await helm(
+        'template',
+        'ops',
+        chart,
+        '-f',
+        join(root, 'values.yaml'),
+        ...values.slice(0, 4),
+        ...options,
+      ),
+    )
+      .map((one) => one.toJS())
+      .find(({ kind, metadata }) => kind === 'Deployment' && metadata.name === 'quorate-worker').spec
+  const { replicas, strategy, template } = await workerOf()
+  expect([replicas, strategy.type]).toEqual([1, 'Recreate'])
+  expect(template.spec.containers[0].volumeMounts).toContainEqual({ name: 'work', mountPath: workDir })
+  expect(template.spec.volumes).toContainEqual({
+    name: 'work',
+    persistentVolumeClaim: { claimName: 'quorate-worker' },
+  })
+  expect(holders('helm.sh/resource-policy')).toEqual(['quorate-worker'])
+  expect((await workerOf('--set', 'installation.workVolume.accessMode=ReadWriteMany')).replicas).toBe(2)
 })

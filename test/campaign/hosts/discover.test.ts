@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
+import { parse } from 'yaml'
 import { compareWithInventory } from '../../../activities/etcd/diagnosis/report/check-inventory.ts'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
@@ -104,23 +105,27 @@ describeOnHosts('`quorate inventory discover`', () => {
     expect(statSync(join(file, '../pki/etcd/client.key')).mode & 0o777).toBe(0o600)
   })
 
-  test('the inventory of the lab says the same already', async () => {
+  test('the inventory of the lab lacks only backups, and is then up to date', async () => {
     writeFileSync(
       file,
       readFileSync(lab.inventory, 'utf8').replaceAll(/(?<=: )(ssh|pki|binaries)\b/g, `${lab.directory}/$1`),
     )
     const before = readFileSync(file, 'utf8')
-    const { code, out } = await quorate([
-      'inventory',
-      'discover',
-      ...lab.hosts.map(({ name }) => name),
-      '--inventory',
-      file,
-      '--yes',
-    ])
+    const again = () =>
+      quorate(['inventory', 'discover', ...lab.hosts.map(({ name }) => name), '--inventory', file, '--yes'])
+    expect((await again()).out).toMatch(/Backups of demo go to/)
+    const added = readFileSync(file, 'utf8')
+    const { clusters, ...rest } = parse(added)
+    const { backup, ...demo } = clusters.demo
+    expect({ ...rest, clusters: { demo } }).toEqual(parse(before))
+    expect(backup).toMatchObject({
+      places: { first: { host: demo.spares[0] }, second: { host: demo.spares[1] } },
+      continuous: true,
+    })
+    const { code, out } = await again()
     expect(out).toMatch(/is already up to date/)
     expect(code).toBe(0)
-    expect(readFileSync(file, 'utf8')).toBe(before)
+    expect(readFileSync(file, 'utf8')).toBe(added)
   })
 
   test('without a terminal nothing is written unless --yes is given', async () => {

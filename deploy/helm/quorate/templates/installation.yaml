@@ -5,7 +5,11 @@ kind: ConfigMap
 metadata: { name: quorate-shared }
 binaryData: {{ toJson $all.shared }}
 {{- end }}
+{{- $volume := $all.workVolume | default dict }}
+{{- $mode := $volume.accessMode | default "ReadWriteOnce" }}
+{{- $workDir := "/var/lib/quorate-worker/work" }}
 {{- range $name, $service := $all.services }}
+{{- $hasWork := and (eq $name "worker") (contains $workDir (get $all.shared "inventory.yaml" | b64dec)) }}
 {{- $id := printf "quorate-%s" $name }}
 {{- $labels := dict "app.kubernetes.io/name" $id "app.kubernetes.io/instance" $.Release.Name }}
 {{- $confined := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL") "add" (ternary (list "NET_BIND_SERVICE") list (eq $name "proxy"))) }}
@@ -30,7 +34,8 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: { name: {{ $id }} }
 spec:
-  replicas: {{ ternary $.Values.replicas 1 (eq $name "worker") }}
+  # Each worker must see the whole work directory.
+  replicas: {{ ternary $.Values.replicas 1 (and (eq $name "worker") (or (not $hasWork) (eq $mode "ReadWriteMany"))) }}
   # Temporal and the chat bot must not run twice, and workers must not run in two versions.
   strategy: { type: Recreate }
   selector: { matchLabels: {{ toJson $labels }} }
@@ -58,6 +63,8 @@ spec:
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
+        # Otherwise each mount would open the backups to the group.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
         sysctls: [{ name: net.ipv4.ip_unprivileged_port_start, value: '443' }]
       # Keys must belong to the service's user and be private, which the files of a Secret are not.
@@ -89,8 +96,14 @@ spec:
           volumeMounts:
             - { name: files, mountPath: /etc/quorate, readOnly: true }
             - { name: home, mountPath: /var/lib/{{ $id }} }
+            {{- if $hasWork }}
+            - { name: work, mountPath: {{ $workDir }} }
+            {{- end }}
             - { name: tmp, mountPath: /tmp }
       volumes:
+        {{- if $hasWork }}
+        - { name: work, persistentVolumeClaim: { claimName: {{ $id }} } }
+        {{- end }}
         - { name: shared, configMap: { name: quorate-shared } }
         - { name: secret, secret: { secretName: {{ $id }}-files, defaultMode: 288 } }
         - { name: files, emptyDir: { medium: Memory } }
@@ -104,6 +117,21 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: {{ $id }} }
 spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+{{- end }}
+{{- if $hasWork }}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $id }}
+  # It holds backups, so `helm uninstall` leaves it.
+  annotations: { helm.sh/resource-policy: keep }
+spec:
+  accessModes: [{{ $mode }}]
+  resources: { requests: { storage: {{ $volume.size | default "50Gi" }} } }
+  {{- with $volume.storageClassName }}
+  storageClassName: {{ . | quote }}
+  {{- end }}
 {{- end }}
 {{- if $service.ports }}
 ---
