@@ -18,6 +18,8 @@ export interface EnvironmentOptions {
   readonly loadInventory: () => Promise<Inventory>
   readonly shared?: SharedInventory
   readonly runs?: RecordedRuns
+  /** The worker's state directory. Without it, no backup is stored or found on this machine. */
+  readonly stateDirectory?: string | undefined
   readonly record: RecordPort
   readonly recordWaitMs?: number
   readonly ssh?: HostsOptions
@@ -55,6 +57,7 @@ export function createEnvironment(options: EnvironmentOptions): Environment {
     inventory: loadInventory,
     shared: options.shared,
     runs: options.runs,
+    stateDirectory: options.stateDirectory,
     record: redactedRecord(record),
     recordWaitMs,
     hosts,

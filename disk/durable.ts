@@ -13,7 +13,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs'
-import { open, writeFile } from 'node:fs/promises'
+import { open, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { errorCodeOf } from '../dsl/util/text.ts'
 
@@ -43,6 +43,18 @@ export function makeDirectory(path: string, mode = 0o777): void {
 /** Creates or replaces a file. A power failure leaves either the old or the new content. */
 export const replaceFile = (path: string, content: Content, options: FileOptions = {}): void =>
   throughDraft(path, content, options, renameSync)
+
+/** Like `replaceFile`, for content of any size, and so not synchronous. Only the owner can read the file. */
+export async function replaceFromStream(path: string, content: AsyncIterable<Content>): Promise<void> {
+  const draft = `${path}.part`
+  try {
+    await writeFile(draft, content, { mode: 0o600, flush: true })
+    await rename(draft, path)
+  } finally {
+    await rm(draft, { force: true })
+  }
+  flushDirectory(dirname(path))
+}
 
 /** Creates a file with its whole content. Throws an error with the code `EEXIST` if it exists. */
 export const createFile = (path: string, content: Content, options: FileOptions = {}): void =>

@@ -65,3 +65,7 @@ tests:
   - name: people are told why old backups remain
     given: { backup.prune: { problems: [The backups in @offsite are unknown.] } }
     expect: { notices: ['/may not have been removed.*@offsite/'] }
+
+  - name: people are told of backups that were removed for space
+    given: { etcd.backup: { thinned: ['backups:/srv/etcd/demo/0000'] } }
+    expect: { notices: ['/is short, so these older ones were removed: backups:/'] }

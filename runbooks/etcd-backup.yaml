@@ -6,9 +6,10 @@ situation: You need to take or test a backup
 description: |
   The run takes a snapshot from a healthy member, preferably a follower, whose data matches the majority. It verifies
   the snapshot, encrypts it with age and stores it with a manifest in every destination (hosts or S3) listed under
-  `backup` in the inventory. The run succeeds if at least one destination works, and sends a notification about any that
-  failed. It then prunes old backups according to the retention policy in the inventory, but never removes the latest
-  valid ones. If the inventory has no `backup` section, the snapshot stays on the member's host and nothing is pruned.
+  `backup` in the inventory. Without one, the backup is kept on two hosts, or on one host and the worker. The run
+  succeeds if at least one destination works, and sends a notification about any that failed. It then prunes old
+  backups, but never removes the latest valid ones. Unless the inventory sets `keep` or `maxAge`, it retains two days of
+  backups, then one a day for two weeks and one a week for two months.
   Run this on a schedule: `quorate schedule etcd-backup --every 6h --input cluster=…`.
 inputs:
   cluster: { type: cluster, description: The cluster to back up }
@@ -25,6 +26,12 @@ steps:
       message: >-
         The backup of ${{ inputs.cluster }} was stored only in ${{ steps.backup.copies.join(', ') }}.
         ${{ steps.backup.missed.join(' ') }}
+  - name: report a shortage of space
+    if: has(steps.backup.thinned) && steps.backup.thinned.size() > 0
+    notify:
+      message: >-
+        Space for the backups of ${{ inputs.cluster }} is short, so these older ones were removed:
+        ${{ steps.backup.thinned.join(', ') }}. Free up some space, or add a destination under backup.places.
   - id: kept
     uses: backup.list
     with: { verify: 1 }
@@ -67,3 +74,4 @@ outputs:
   backups: ${{ steps.kept.backups.size() }}
   copies: ${{ steps.backup.copies }}
   missed: ${{ steps.backup.missed }}
+  thinned: '${{ has(steps.backup.thinned) ? steps.backup.thinned : [] }}'

@@ -30,3 +30,15 @@ tests:
     given:
       etcd.leftovers.list: { removable: [], lines: [], more: 0, unknown: [] }
     expect: { end: done, changes: [] }
+
+  - name: without an approval, backups stay
+    inputs: { ask: false }
+    expect:
+      changes:
+        - etcd.leftovers.remove: { backups: false }
+
+  - name: without an approval, backups go if they are named
+    inputs: { ask: false, kinds: [backup] }
+    expect:
+      changes:
+        - etcd.leftovers.remove: { backups: true }

@@ -67,6 +67,7 @@ checks:
   - set:
       chosen: ${{ steps.choice }}
       patroni: '${{ [""].take(0) }}'
+      encrypted: ''
 
 steps: # After a rejection, an operator decides whether to restart the fenced members.
   - id: renewed
@@ -85,7 +86,7 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
           restore: ${{ steps.prepared.restore }}
           withData: ${{ steps.prepared.withData }}
           stable: ${{ inputs.stable }}
-      - set: { patroni: '${{ steps.replaced.patroni }}' }
+      - set: { patroni: '${{ steps.replaced.patroni }}', encrypted: '${{ steps.replaced.encrypted }}' }
   - id: forced
     name: force a single-member cluster, then add the others back
     if: inputs.identity == "same"
@@ -205,6 +206,10 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
       - uses: etcd.probe.write
       - call: etcd.try-backup
       - call: etcd-after-change
+      - id: sealed
+        call: etcd.encrypt-survivor
+        with: { hosts: '${{ [vars.chosen.host] }}' }
+      - set: { encrypted: '${{ steps.sealed.path }}' }
   - id: after
     gate: etcd.inspect
     with: { recent: true }
@@ -218,7 +223,7 @@ outputs:
   identity: ${{ inputs.identity }}
   revisionOfSurvivor: ${{ vars.chosen.revision }}
   keys: ${{ vars.chosen.keys }}
-  snapshot: ${{ vars.chosen.path }}
+  snapshot: '${{ vars.encrypted == "" ? vars.chosen.path : vars.encrypted }}'
   lost: '${{ vars.loss.entries == 0 && vars.loss.dropped == 0 ? "" : "Later writes: " + vars.loss.text }}'
   entriesLost: ${{ vars.loss.entries }} # -1 if unknown. `lost` gives the reason.
   entriesDropped: ${{ vars.loss.dropped }}

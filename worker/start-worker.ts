@@ -135,6 +135,7 @@ async function serve(
     loadInventory: async () => learnInventory(await current.load()),
     shared: current,
     runs: recordedRuns(archive),
+    stateDirectory: configuration.stateDirectory,
     record: logEvents(record.port, log),
     http: allowedAddresses(configuration.http),
   })
@@ -147,6 +148,7 @@ async function serve(
   const authority: Authority = {
     client,
     audience: { namespace, taskQueue },
+    stateDirectory: configuration.stateDirectory,
     ledger: new Ledger(record, configuration.breakGlass !== undefined),
     inventory,
     policy: keepPolicy(configuration.policy, policy),

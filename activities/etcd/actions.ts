@@ -1,5 +1,5 @@
 import { type Action, asInternal } from '../engine/action/action.ts'
-import { backup } from './backup/snapshots/backup.ts'
+import { backup } from './backup/take/backup.ts'
 import { backupList } from './backup/verdict/list.ts'
 import { bootstrapCheck } from './operations/bootstrap/check.ts'
 import { bootstrapDns } from './operations/bootstrap/dns.ts'
@@ -70,7 +70,7 @@ import { snapshotDistribute, snapshotDiscard } from './recovery/restore/snapshot
 import { snapshotVerify } from './recovery/restore/snapshot-verify.ts'
 import { serviceStopServing } from './recovery/restore/stop-serving.ts'
 import { serviceStopTogether } from './recovery/restore/stop-together.ts'
-import { survivorTry, survivorForce } from './recovery/restore/survivor.ts'
+import { survivorTry, survivorEncrypt, survivorForce } from './recovery/restore/survivor.ts'
 import {
   serviceStatus,
   serviceStop,
@@ -175,6 +175,7 @@ const buildingBlocks = [
   recoverSurvivor,
   recoverQuestion,
   survivorTry,
+  survivorEncrypt,
   survivorForce,
   stageSnapshot,
   restoreSnapshot,

@@ -12,8 +12,15 @@ const { ok, warning, unknown } = findingsOf('backups')
 const limitMs = 30_000
 
 /** Asks for each cluster whether it could be recovered from its backups. Runs work without backups, so none is a problem. */
-export function checkBackups(inventory: Inventory): Promise<readonly DoctorFinding[]> {
-  const environment = createEnvironment({ loadInventory: async () => inventory, record: unrecorded })
+export function checkBackups(
+  inventory: Inventory,
+  stateDirectory: string,
+): Promise<readonly DoctorFinding[]> {
+  const environment = createEnvironment({
+    loadInventory: async () => inventory,
+    record: unrecorded,
+    stateDirectory,
+  })
   const check = async (cluster: Cluster): Promise<readonly DoctorFinding[]> => {
     const { name } = cluster
     const judge = pluginOf(cluster)?.judgeBackups

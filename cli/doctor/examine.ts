@@ -129,7 +129,9 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       add('keys', () => checkKeys(environment, inventory, channels ?? {})),
       channels && add('notices', () => checkNotifications(channels, asked.sender)),
       inventory && hosts && add('hosts', () => checkHosts(inventory, hosts)),
-      inventory && asked.hosts.length === 0 && add('backups', () => checkBackups(inventory)),
+      inventory &&
+        asked.hosts.length === 0 &&
+        add('backups', () => checkBackups(inventory, configuration.stateDirectory)),
     ])
   }
   await add('services', () => checkServices(environment))

@@ -1,4 +1,5 @@
 import { bytesText } from '../../dsl/util/duration.ts'
+import { workerState } from '../stack/local-place.ts'
 import { type Command, unknownName, exitCodes } from '../command.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { recordFlag } from '../record.ts'
@@ -43,7 +44,12 @@ if a destination is unreachable or a backup is broken.`,
     const chosen = named === undefined ? names : [named]
     if (['save', 'dest', 'path'].some((flag) => flags.text(flag) !== undefined))
       return (await import('./save-backup.ts')).saveBackup(seen.inventory, chosen, invocation)
-    const clusters = await readBackups(seen.inventory, chosen, flags.on('verify'))
+    const clusters = await readBackups(
+      seen.inventory,
+      chosen,
+      flags.on('verify'),
+      workerState(file, environment),
+    )
     const rows = clusters.flatMap(({ cluster, backups: all }) =>
       all.map(({ takenAt, revision, sizeBytes, state, ownership, host, path }) => [
         cluster,

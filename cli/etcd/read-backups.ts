@@ -16,8 +16,17 @@ import { verifySegments } from '../../activities/etcd/backup/verdict/reread.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 
 /** Queries the clusters' backup destinations from this machine. */
-export async function readBackups(inventory: Inventory, names: readonly string[], verify: boolean) {
-  const environment = createEnvironment({ loadInventory: async () => inventory, record: unrecorded })
+export async function readBackups(
+  inventory: Inventory,
+  names: readonly string[],
+  verify: boolean,
+  stateDirectory?: string,
+) {
+  const environment = createEnvironment({
+    loadInventory: async () => inventory,
+    record: unrecorded,
+    stateDirectory,
+  })
   const stop = new AbortController()
   try {
     const context = await createBackupContext(environment, inventory, stop.signal)

@@ -20,6 +20,7 @@ import { createFile, createFileFrom } from '../../disk/durable.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { bytesText } from '../../dsl/util/duration.ts'
 import { type Invocation, UsageError } from '../command.ts'
+import { workerState } from '../stack/local-place.ts'
 import { plainLine } from '../view/terminal.ts'
 
 interface Saving extends ClusterScope {
@@ -31,14 +32,19 @@ interface Saving extends ClusterScope {
 export async function saveBackup(
   inventory: Inventory,
   names: readonly string[],
-  { flags, terminal, print }: Invocation,
+  { flags, terminal, print, environment: variables }: Invocation,
 ): Promise<void> {
   const [name, given] = [names[0], flags.text('save')]
   if (!given) throw new UsageError('Name the file to write with --save FILE.')
   if (name === undefined || names.length > 1)
     throw new UsageError('Name the cluster: quorate backups CLUSTER --save FILE.')
   const file = requireFree(resolve(given))
-  const environment = createEnvironment({ loadInventory: async () => inventory, record: unrecorded })
+  const stateDirectory = workerState(inventory.file, variables)
+  const environment = createEnvironment({
+    loadInventory: async () => inventory,
+    record: unrecorded,
+    stateDirectory,
+  })
   const stop = new AbortController()
   // An interrupted download must not leave part of the cluster's data behind.
   const interrupt = (): void => stop.abort(new Error('Interrupted.'))

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { workerBackups } from '../../dsl/inventory/workers-machine.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { type LocalWorkspace, UsageError } from '../command.ts'
-import { homeDirectory } from '../home.ts'
+import { homeDirectory, stateDirectory } from '../home.ts'
 import { shortId } from '../view/short-id.ts'
 import { isDraft, makeDirectory, replaceFile } from '../../disk/durable.ts'
 
@@ -40,6 +41,15 @@ export function listLocalWorkspaces(environment: NodeJS.ProcessEnv): readonly Lo
     .map((name) => join(all, name))
     .filter((directory) => existsSync(join(directory, 'inventory')))
     .map((directory) => ({ directory, inventory: readFileSync(join(directory, 'inventory'), 'utf8') }))
+}
+
+/** Returns the state directory whose copies of backups belong to an inventory: a worker's, or else that of `--local`. */
+export function workerState(inventory: string, environment: NodeJS.ProcessEnv): string {
+  const local = listLocalWorkspaces(environment).filter((place) => place.inventory === resolve(inventory))
+  const usual = stateDirectory(environment)
+  return (
+    [usual, ...local.map(({ directory }) => directory)].find((one) => existsSync(workerBackups(one))) ?? usual
+  )
 }
 
 /** Finds a run's directory by its ID or by the short ID that commands print. */

@@ -12,15 +12,15 @@ export interface BackupStore {
   readonly recipients: readonly string[]
   /** A file on the worker's machine with the age identity that decrypts backups. */
   readonly identity?: string
-  /** The number of verified backups to retain in each destination regardless of age. */
-  readonly keepCount: number
-  /** Backups older than this are deleted, except the newest `keepCount`. */
+  /** The number of verified backups to retain in each destination regardless of age. Default: 7. */
+  readonly keepCount?: number
+  /** Backups older than this are deleted, except the newest `keepCount`. If neither is set, retention is by age. */
   readonly keepMs?: number
   readonly continuous?: ContinuousBackup
 }
 
 export interface StoreDestination {
-  /** A host, or `@NAME` for a bucket. Default: the host of the member that the backup is taken from. */
+  /** A host, or `@NAME` for a bucket. Default: the host that takes the snapshot. */
   readonly host?: string
   /** The directory. For a bucket, the prefix without leading or trailing slashes. */
   readonly directory: string
@@ -106,7 +106,10 @@ const placeName = z.string().regex(/^(?!worker$)[A-Za-z0-9][\w-]{0,62}$/, {
 })
 
 export const backupSchema = z.strictObject({
-  host: z.string().describe('The host that stores backups. Default: the host of the member.').optional(),
+  host: z
+    .string()
+    .describe('The host that stores backups. Default: the host that takes the snapshot, and a second one.')
+    .optional(),
   directory: directory.describe('The directory on the host. Default: /var/lib/quorate/backups.').optional(),
   places: z
     .record(placeName, place)
@@ -123,7 +126,13 @@ export const backupSchema = z.strictObject({
     .min(1)
     .describe('The file containing the age identity that decrypts backups, relative to the inventory.')
     .optional(),
-  keep: z.int().min(1).describe('The number of verified backups to retain regardless of age.').default(7),
+  keep: z
+    .int()
+    .min(1)
+    .describe(
+      'The number of verified backups to retain regardless of age. Default: 7. Unless keep or maxAge is set, backups are also retained for two days, then daily for two weeks and weekly for two months.',
+    )
+    .optional(),
   maxAge: z.string().describe('The age at which other backups are deleted, such as "720h".').optional(),
   continuous: z.boolean().describe('Also store every change between snapshots.').default(false),
   keepChanges: z.string().describe('How long a continuous backup retains changes.').default('48h'),
@@ -217,7 +226,7 @@ export function backupFrom(source: BackupSource, resolve: Resolve): BackupStore 
     places: placesOf(source, resolve),
     recipients,
     ...(identity !== undefined && { identity: resolve(identity) }),
-    keepCount: keep,
+    ...(keep !== undefined && { keepCount: keep }),
     ...(maxAge !== undefined && { keepMs: msOf(maxAge) }),
     ...(continuous && {
       continuous: {

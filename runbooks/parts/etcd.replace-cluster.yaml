@@ -137,7 +137,16 @@ steps:
           stoppedAt: '${{ inputs.choice.survey.lost ? inputs.restore.replaced.beganAt : steps.timeline.beganAt }}'
       - id: told
         call: etcd-after-change
+  - set: { encrypted: '' }
+  - if: inputs.choice.way == "survivor"
+    steps:
+      - id: sealed
+        call: etcd.encrypt-survivor
+        with:
+          hosts: ${{ inputs.choice.survey.hosts.map(h, h.reachable, h.host) }}
+      - set: { encrypted: '${{ steps.sealed.path }}' }
 outputs:
+  encrypted: ${{ vars.encrypted }} # The new path of the survivor's snapshot, if it has one.
   alarm: ${{ vars.alarm }}
   backup: ${{ steps.saved }}
   patroni: ${{ steps.locks.patroni }}

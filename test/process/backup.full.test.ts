@@ -7,6 +7,11 @@ import { createEtcdClient } from '../../lab/etcd-client.ts'
 import { actionRunner, diesAfterChange, type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { sampled, campaignTest } from '../support/breadth.ts'
 
+function removeCopies(copies: readonly string[]): void {
+  for (const path of copies.map((copy) => copy.replace(/^\w+:/, '')))
+    for (const end of ['', '.json']) rmSync(path + end)
+}
+
 /** The backup actions on the process lab. test/campaign/hosts/backup.test.ts runs them with etcd 3.6. */
 describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
   let at: LabActions
@@ -28,7 +33,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
   })
   afterAll(() => at?.close())
 
-  test('without a store, a backup stays on the host of its member, and a drill accepts it', async () => {
+  test('without a store, a backup is on a member and a spare, and a drill accepts it', async () => {
     for (const host of ['h1', 'h2', 'h3']) {
       const { layout } = at.lab.host(host)
       mkdirSync(join(layout.workDir, 'backups'), { recursive: true })
@@ -36,7 +41,10 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
       writeFileSync(join(layout.workDir, 'backups', 'demo-r000000000007-0123456789.db'), 'not stored')
     }
     const taken = await at.act('etcd.backup', {}, { run: 'first', step: 'backup' })
-    expect(taken).toMatchObject({ keys: 50, encrypted: false })
+    expect(taken).toMatchObject({ keys: 50, encrypted: false, missed: [] })
+    expect(taken['copies']).toEqual([expect.stringMatching(/^h[123]:/), expect.stringMatching(/^h4:/)])
+    // The later tests count the files on the spare.
+    rmSync(join(at.lab.host('h4').layout.workDir, 'backups'), { recursive: true })
     // The next backup removes the incomplete files of a host that died during a backup.
     for (const host of ['h1', 'h2', 'h3']) {
       expect(leftOn(host).filter((name) => name.includes('0123456789'))).toEqual([])
@@ -94,16 +102,14 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
   test("a run's own backup goes to a spare that can take it, and else to a member", async () => {
     const onSpare = await at.act('etcd.backup', { onSpare: true })
     expect(onSpare).toMatchObject({ host: 'h4', keys: 60, kvHash: expect.stringMatching(/^\w{8}$/) })
-    rmSync(onSpare['path'])
-    rmSync(onSpare['manifest'])
+    removeCopies(onSpare['copies'])
     const etcdctl = join(at.lab.host('h4').layout.bin, 'etcdctl')
     renameSync(etcdctl, `${etcdctl}.away`)
     const onMember = await at
       .act('etcd.backup', { onSpare: true })
       .finally(() => renameSync(`${etcdctl}.away`, etcdctl))
     expect(onMember['host']).not.toBe('h4')
-    rmSync(onMember['path'])
-    rmSync(onMember['manifest'])
+    removeCopies(onMember['copies'])
   })
 
   test('with a store, the backup is encrypted there, and the identity decrypts it', async () => {

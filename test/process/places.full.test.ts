@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -6,6 +6,7 @@ import {
   CreateMultipartUploadCommand,
   DeleteObjectCommand,
   ListMultipartUploadsCommand,
+  ListObjectsV2Command,
   PutObjectCommand,
   PutObjectLockConfigurationCommand,
 } from '@aws-sdk/client-s3'
@@ -13,6 +14,8 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { zipSync } from 'fflate'
 import type { StoreKind } from '../../lab/programs/conda-programs.ts'
 import { campaignTest, sampled } from '../support/breadth.ts'
+import { startFollower } from '../support/changes.ts'
+import { until } from '../support/until.ts'
 import { quorate } from '../support/command.ts'
 import { ageSettings } from '../support/keys.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
@@ -88,6 +91,39 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
       expect(await at.act('snapshot.verify', { host: 'h4', path: bare['paths'].h4 })).toMatchObject({
         ok: true,
       })
+    })
+
+    test('a bucket without recipients gets nothing if it is new, and goes on if it is in use', async () => {
+      const { s3 } = await store.place('plain')
+      const codes = async () =>
+        (await at.act('etcd.survey'))['findings']
+          .map(({ code }: { code: string }) => code)
+          .filter((code: string) => code.startsWith('bucket'))
+      const check = () => quorate(['inventory', 'check', '--inventory', at.lab.inventory])
+      const failed = { code: 1, out: expect.stringContaining('@plain') }
+      use({ places: { plain: { s3 } }, continuous: true })
+      const follower = startFollower(at)
+      const copied = async () => (await at.act('backup.list', { verify: 0 }))['backups'].length >= 2
+      try {
+        await until('a snapshot on the hosts', copied)
+      } finally {
+        await follower.stop()
+      }
+      expect(await at.act('etcd.backup')).toMatchObject({
+        copies: [expect.stringMatching(/^h1:/), expect.stringMatching(/^h2:/)],
+        missed: [expect.stringContaining('Nothing is uploaded to @plain')],
+      })
+      expect((await store.client.send(new ListObjectsV2Command({ Bucket: 'plain' }))).KeyCount).toBe(1)
+      expect([await codes(), await check()]).toMatchObject([['bucket-withheld'], failed])
+
+      use({ places: { plain: { s3, unencrypted: true } } })
+      expect(await at.act('etcd.backup')).toMatchObject({ host: '@plain', missed: [] })
+      expect(await codes()).toEqual([])
+      use({ places: { plain: { s3 } } })
+      expect(await at.act('etcd.backup')).toMatchObject({ host: '@plain', missed: [] })
+      expect([await codes(), await check()]).toMatchObject([['bucket-unencrypted'], failed])
+      const workDirs = ['h1', 'h2'].map((host) => at.lab.host(host).layout.workDir)
+      for (const workDir of workDirs) rmSync(join(workDir, 'backups'), { recursive: true })
     })
 
     if (kind === 'seaweedfs')

@@ -156,6 +156,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'etcd/backup/continuous',
     'etcd/backup/verdict',
     'etcd/backup/history',
+    'etcd/backup/take',
     'kubernetes',
     'etcd/diagnosis/start',
     'etcd/diagnosis/discover',

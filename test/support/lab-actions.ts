@@ -111,6 +111,7 @@ export function actionsOn(lab: Lab, root: string, change = (text: string) => tex
   const environment = createEnvironment({
     loadInventory: async () => inventory(),
     record: unrecorded,
+    stateDirectory: join(root, 'state'),
     ssh: { reconnectMs: 3000 },
   })
   const runAction = actionRunner(environment)

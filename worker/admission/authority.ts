@@ -16,6 +16,7 @@ import { policyFor, type VouchedPerson } from '../../dsl/policy/vouched.ts'
 export interface Authority {
   readonly client: Client
   readonly audience: Audience
+  readonly stateDirectory?: string
   readonly ledger: Ledger
   readonly inventory: () => Promise<Inventory>
   /** The last valid policy. A broken edit must not stop active runs or open the worker to everyone. */

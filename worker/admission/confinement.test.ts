@@ -34,9 +34,12 @@ test.each([
   [{ host: 'h1', path: '/var/lib/quorate/jobs/a/out' }, false],
   [{ host: 'h1', path: '.ssh/id_ed25519' }, false],
   [{ host: '@worker', path: '/local/a.db' }, false],
+  [{ host: '@worker', path: '/state/worker-backups/a.db' }, true],
+  [{ host: '@worker', path: '/state/worker-backups/../owner.pem' }, false],
+  [{ host: '@worker', path: '/state/owner.pem' }, false],
   [{ host: '@offsite', path: 'else/a.db' }, false],
   [{ path: '/backups/a.db' }, false],
   [{ point: { host: 'vault', path: '/backups/a.db', changesHost: 'h1', changesPath: '/etc' } }, false],
 ])('an unsigned run may use %j: %s', (input, isAllowed) => {
-  expect(whyOutsideBackups(input, ['prod'], inventory) === undefined).toBe(isAllowed)
+  expect(whyOutsideBackups(input, ['prod'], inventory, '/state') === undefined).toBe(isAllowed)
 })

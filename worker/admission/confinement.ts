@@ -1,5 +1,6 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { isNoHost } from '../../dsl/inventory/backup-settings.ts'
+import { workerBackups, workersMachine } from '../../dsl/inventory/workers-machine.ts'
 import { isJsonList, isJsonMap, type Json, own, type Values } from '../../dsl/util/json.ts'
 
 /**
@@ -10,9 +11,11 @@ export function whyOutsideBackups(
   input: Values,
   clusters: readonly string[],
   inventory: Inventory,
+  stateDirectory?: string,
 ): string | undefined {
   const places = clusters.flatMap((name) => own(inventory.clusters, name)?.backup?.places ?? [])
   const directoriesOn = (name: string): readonly string[] => {
+    if (name === workersMachine) return stateDirectory === undefined ? [] : [workerBackups(stateDirectory)]
     const { workDir } = own(inventory.hosts, name) ?? {}
     return [
       ...places.filter(({ host }) => (host ?? (workDir && name)) === name).map(({ directory }) => directory),

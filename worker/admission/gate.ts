@@ -262,7 +262,8 @@ export class Gate {
     if (admitted?.unsigned !== 'routine') return
     this.#requireClusters(run, input['cluster'] === undefined ? [] : [input['cluster']])
     if (admitted.kind === 'plan') return
-    const why = whyOutsideBackups(input, admitted.target.clusters, await this.#authority.inventory())
+    const inventory = await this.#authority.inventory()
+    const why = whyOutsideBackups(input, admitted.target.clusters, inventory, this.#authority.stateDirectory)
     if (why) throw this.#refusal(`${why}. ${ownerStep}`)
   }
 

@@ -12,6 +12,15 @@ export const recordedRuns = (store: () => Promise<Store>): RecordedRuns => ({
     }
   },
   idOf: async (key) => (await (await store()).runs({ run: key, limit: 1 })).runs[0]?.workflow,
+  async originOf(key) {
+    const record = await store()
+    const [row] = (await record.runs({ run: key, limit: 1 })).runs
+    if (row === undefined) return undefined
+    const origin = { cluster: row.began?.cluster ?? '', hasEnded: row.ended !== undefined }
+    for await (const { event } of record.events(key))
+      if (event.name === 'run.admitted') return { ...origin, isUnsigned: event.data.unsigned === 'routine' }
+    return { ...origin, isUnsigned: false }
+  },
   latest: async (cluster, runbook) =>
     (await (await store()).runs({ cluster, runbook, limit: 20 })).runs.map(({ run }) => run),
   async actionsOf(key) {

@@ -31,6 +31,8 @@ export interface RecordedRuns {
   /** The runs that have not been recorded as finished. */
   open(): Promise<readonly string[]>
   idOf(key: string): Promise<string | undefined>
+  /** Returns undefined for a run that is not in the audit log. Anyone can start a run that `isUnsigned`. */
+  originOf(key: string): Promise<{ cluster: string; isUnsigned: boolean; hasEnded: boolean } | undefined>
   /** The last few runs of a runbook on a cluster, newest first. */
   latest(cluster: string, runbook: string): Promise<readonly string[]>
   /** The actions that a run has completed. */
@@ -74,6 +76,8 @@ export interface ActionContext extends SystemClients {
   readonly tryPlan?: TryPlan
   /** Available only in a worker. */
   readonly runs?: RecordedRuns | undefined
+  /** Where the worker keeps its own files. */
+  readonly stateDirectory?: string | undefined
   /** True if a worker died during an earlier attempt at this step. */
   readonly isRepeated?: boolean
   /** Runs a program on the worker's machine. */

@@ -16,6 +16,7 @@ export interface Environment extends SystemPools {
   inventory(): Promise<Inventory>
   readonly shared?: SharedInventory | undefined
   readonly runs?: RecordedRuns | undefined
+  readonly stateDirectory?: string | undefined
   /** Redacts secrets before writing. */
   readonly record: RecordPort
   /** How long a step waits while the audit log is unavailable. Default 5 min. */

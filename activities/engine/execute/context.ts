@@ -22,6 +22,7 @@ export function completeContext(
   const context: ActionContext = {
     ...own,
     runs: environment.runs,
+    stateDirectory: environment.stateDirectory,
     host: (name, at) => wrap(hostOf(name, at, { ...scope, ...defined({ onCommand: withPrograms(at) }) })),
     rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
     members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),

@@ -10,6 +10,8 @@ export interface Need {
   readonly directory: string
   /** The files go where copies of this data directory are stored, rather than into the directory itself. */
   readonly asCopy?: true
+  /** The space must only stay free, so it counts only on a file system that another need uses. */
+  readonly isReserve?: true
   readonly bytes: number
   /** A noun phrase for messages, such as "the snapshot". */
   readonly what: string
@@ -24,6 +26,16 @@ export interface PlacedNeed extends Need {
 
 /** Checks whether a host has space for all the given writes. `program` is the path of a binary that must exist. */
 export async function hasRoom(host: RemoteHost, needs: readonly Need[], program = ''): Promise<Answer> {
+  const placed = await measureRoom(host, needs, program)
+  return 'is' in placed ? placed : judgeRoom(host.name, placed)
+}
+
+/** Finds the file system of each need, in order. Returns an answer if it cannot. */
+export async function measureRoom(
+  host: RemoteHost,
+  needs: readonly Need[],
+  program = '',
+): Promise<readonly PlacedNeed[] | Answer> {
   const words = needs.flatMap(({ directory, asCopy }) => [asCopy ? 'copy' : 'in', directory])
   const argv = ['sh', '-c', script, 'room', program, ...words]
   const exited = await host.exec({ reads: true, argv, privileged: true })
@@ -36,20 +48,21 @@ export async function hasRoom(host: RemoteHost, needs: readonly Need[], program 
     if (freeKiB === undefined) return []
     return { ...need, directory, writable: writable === 'yes', freeBytes: Number(freeKiB) * 1024, mountedOn }
   })
-  if (placed.length === needs.length) return judgeRoom(host.name, placed)
+  if (placed.length === needs.length) return placed
   return unknown(`Could not determine the free space on ${host.name}: ${whyFailed(exited)}.`)
 }
 
 /** Sums the needs per file system and compares each total with the free space. */
 export function judgeRoom(host: string, needs: readonly PlacedNeed[]): Answer {
   return unlessProblems(
-    needs.map(({ directory, writable, freeBytes, mountedOn }) => {
+    needs.map(({ directory, isReserve, writable, freeBytes, mountedOn }) => {
+      if (isReserve) return undefined
       if (!writable)
         return `${directory} on ${host} is not writable. Mount it read-write, or set ssh.sudo in the inventory.`
       const here = needs.filter((other) => other.mountedOn === mountedOn)
       const bytes = here.reduce((sum, other) => sum + other.bytes, 0)
       if (bytes < freeBytes) return undefined
-      return `Not enough free space on ${host} for ${here.map(({ what }) => what).join(' and ')}: ${mountedOn} has ${bytesText(freeBytes)} free, but ${bytesText(bytes)} is needed. Free up some space.`
+      return `Not enough free space on ${host} for ${[...new Set(here.map(({ what }) => what))].join(' and ')}: ${mountedOn} has ${bytesText(freeBytes)} free, but ${bytesText(bytes)} is needed. Free up some space.`
     }),
   )
 }

@@ -27,6 +27,7 @@ export async function startSite(options: SiteOptions) {
     runs: {
       open: async () => [],
       idOf: async (key) => key,
+      originOf: async () => undefined,
       latest: async () => [],
       actionsOf: async () => [],
     },

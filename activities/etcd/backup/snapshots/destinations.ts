@@ -1,12 +1,13 @@
 import type { StoreDestination } from '../../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
+import { workerBackups, workersMachine } from '../../../../dsl/inventory/workers-machine.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { hostsOf, storingHosts } from '../../access/client/pool.ts'
 
 /** A directory that may hold backups of a cluster. */
 export interface BackupLocation {
-  /** A host, or `@NAME` for a bucket. */
+  /** A host, `@NAME` for a bucket, or `@worker`. */
   readonly host: string
   readonly directory: string
 }
@@ -31,10 +32,24 @@ export function directoriesOf(
 export const writableDestinations = ({ backup }: Pick<Cluster, 'backup'>): readonly StoreDestination[] =>
   (backup?.places ?? []).filter(({ readOnly }) => !readOnly)
 
+/** Returns where a host keeps the backups for which the inventory names no host or bucket. */
+export const defaultLocation = (
+  cluster: Pick<Cluster, 'backup'>,
+  host: Pick<RemoteHost, 'name' | 'workDir'>,
+): BackupLocation => ({
+  host: host.name,
+  directory:
+    writableDestinations(cluster).find((one) => one.host === undefined)?.directory ?? ownDirectory(host),
+})
+
+/** Returns the directory on the worker's machine, if the context has one. */
+export const workerLocation = ({ stateDirectory }: Pick<ActionContext, 'stateDirectory'>): BackupLocation[] =>
+  stateDirectory === undefined ? [] : [{ host: workersMachine, directory: workerBackups(stateDirectory) }]
+
 export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'members' | 'managed'>): string[] {
   if (cluster.managed && !cluster.backup)
     return [
-      `${cluster.name} has no \`backup\` section in the inventory, so its backups stay unencrypted on ${cluster.managed.workHost} and are never pruned.`,
+      `${cluster.name} has no \`backup\` section in the inventory, so its backups stay unencrypted on ${cluster.managed.workHost}.`,
     ]
   const members = Object.values(cluster.members)
   if (
@@ -51,10 +66,14 @@ export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'membe
 /** Returns every directory that can hold backups of a cluster. */
 export function backupLocations(
   cluster: Cluster,
-  context: Pick<ActionContext, 'host'>,
+  context: Pick<ActionContext, 'host' | 'stateDirectory'>,
 ): readonly BackupLocation[] {
   const hosts = storingHosts(cluster, hostsOf(cluster))
   const own = hosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
-  const all = [...(cluster.backup?.places ?? []).flatMap((place) => directoriesOf(place, hosts)), ...own]
+  const all = [
+    ...(cluster.backup?.places ?? []).flatMap((place) => directoriesOf(place, hosts)),
+    ...own,
+    ...workerLocation(context),
+  ]
   return [...new Map(all.map((place) => [`${place.host}:${place.directory}`, place])).values()]
 }

@@ -1,6 +1,7 @@
-import { constants, open } from 'node:fs/promises'
+import { constants, open, readdir } from 'node:fs/promises'
 import { dirname } from 'node:path/posix'
 import { Readable } from 'node:stream'
+import { makeDirectory, removeFile, replaceFile, replaceFromStream } from '../../../../disk/durable.ts'
 import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
 import { workersMachine } from '../../../../dsl/inventory/workers-machine.ts'
 import { errorCodeOf, messageOf } from '../../../../dsl/util/text.ts'
@@ -41,20 +42,20 @@ export interface BucketFiles extends StoredFiles {
 
 declare module '../../../engine/action/action.ts' {
   interface SystemClients {
-    /** Returns a backup bucket that the inventory defines for a cluster. `place` is `@NAME`. */
+    /** Returns a backup bucket that the inventory defines for a cluster. `place` is `@NAME` or `@worker`. */
     bucket(cluster: string, place: string, signal: AbortSignal): BucketFiles
   }
 }
 
 export type DestinationContext = Pick<ActionContext, 'host' | 'bucket' | 'signal'>
 
-/** Returns the files in a backup destination. `place` is a host name, or `@NAME` for a bucket. */
+/** Returns the files in a backup destination. `place` is a host name, `@NAME` for a bucket, or `@worker`. */
 export const filesAt = (context: DestinationContext, cluster: string, place: string): StoredFiles =>
   isNoHost(place)
     ? context.bucket(cluster, place, context.signal)
     : hostFiles(context.host(place), context.signal)
 
-/** Like `filesAt`, but `place` can also be the worker's machine. */
+/** Like `filesAt`, for a caller that only reads. */
 export const readableAt = (context: DestinationContext, cluster: string, place: string): ReadableFiles =>
   place === workersMachine ? workerFiles : filesAt(context, cluster, place)
 
@@ -125,7 +126,7 @@ cd -- "$1" || exit 0
 xargs rm -f -- && { cd / && rmdir -- "$1" 2>/dev/null; flush_entry "$1"; }
 `
 
-const workerFiles: ReadableFiles = {
+export const workerFiles: BucketFiles = {
   label: (path) => `${path} on the worker's machine`,
   async size(path) {
     const file = await openOwn(path).catch((error: unknown) => {
@@ -147,6 +148,35 @@ const workerFiles: ReadableFiles = {
       throw unreadable(path, cause)
     }
   },
+  async *list(directory, after = '') {
+    const names = await readdir(directory).catch((cause: unknown) => {
+      if (errorCodeOf(cause) === 'ENOENT') return []
+      throw unreadable(directory, cause)
+    })
+    yield* names.filter((name) => name > after).toSorted()
+  },
+  put: (path, content) => changeOwn(path, () => replaceFile(path, content, { mode: 0o600 })),
+  upload: (path, content, leftovers) =>
+    changeOwn(path, async () => {
+      const paths = (await readdir(dirname(path))).map((name) => pathIn(dirname(path), name))
+      for (const part of paths) if (part.startsWith(leftovers) && part.endsWith('.part')) removeFile(part)
+      await replaceFromStream(path, content)
+    }),
+  async remove(directory, names) {
+    for (const path of names.map((name) => pathIn(directory, name)))
+      await changeOwn(path, () => removeFile(path))
+    return true
+  },
+}
+
+async function changeOwn(path: string, change: () => Promise<void> | void): Promise<void> {
+  try {
+    makeDirectory(dirname(path), 0o700)
+    await change()
+  } catch (cause) {
+    const why = errorCodeOf(cause) || messageOf(cause)
+    throw new ActionError(`${workerFiles.label(path)} cannot be written (${why}).`, { cause })
+  }
 }
 
 /** Opens with O_NONBLOCK, because opening a named pipe would otherwise block until there is a writer. */

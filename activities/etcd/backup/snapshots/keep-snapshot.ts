@@ -1,44 +1,97 @@
+import { ActionError, attempt, isHostFailure } from '../../../common/failure.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { removeArgv } from '../../../host/files/shell-functions.ts'
+import { forgetJob } from '../../../host/ssh/forget-job.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { encryption } from './age.ts'
-import { storeCopies, type Storing } from './store-copies.ts'
-import type { BackupLocation } from './destinations.ts'
 import { readClusterTime } from './clock.ts'
+import { directoryOf } from './files.ts'
+import { type CopyTarget, storeCopies, type Storing } from './store-copies.ts'
 
 interface Keeping extends Omit<Storing, 'facts' | 'encrypt'> {
   /** The member that the snapshot came from. */
   readonly source: Pick<
     Storing['facts'],
-    'clusterId' | 'member' | 'memberId' | 'version' | 'term' | 'config' | 'owner' | 'leased' | 'token'
+    | 'clusterId'
+    | 'member'
+    | 'memberId'
+    | 'version'
+    | 'term'
+    | 'config'
+    | 'owner'
+    | 'leased'
+    | 'sealedLeased'
+    | 'token'
+    | 'prunable'
   >
+  /** Further locations, which are tried in turn until there are two copies. */
+  readonly seconds?: AsyncIterable<CopyTarget>
 }
 
 /** Turns a snapshot into a backup: encrypts it, stores it with a manifest, and removes the original. */
 export async function keepSnapshot(
   { context, cluster }: ClusterScope,
-  places: readonly BackupLocation[],
-  { source, ...keeping }: Keeping,
+  places: readonly CopyTarget[],
+  { source, seconds, ...keeping }: Keeping,
 ) {
-  const { path: saved, totalKey: _counted, ...measured } = keeping.taken
+  const { path: saved, job, totalKey: _counted, ...measured } = keeping.taken
+  const [encrypt, taker] = [encryption(cluster), context.host(keeping.from)]
   const { ms, ownMs = ms } = await readClusterTime(context, cluster)
-  const stored = await storeCopies(context, places, {
-    ...keeping,
-    bytesPerSecond: Math.ceil(keeping.bytesPerSecond / places.length),
-    encrypt: encryption(cluster),
-    facts: {
-      quorate: 'backup/1',
-      cluster: cluster.name,
-      ...source,
-      ...measured,
-      endedAt: new Date(Math.max(ms, ownMs)).toISOString(),
-      run: context.run.id,
-      recipients: [...(cluster.backup?.recipients ?? [])],
+  const facts: Storing['facts'] = {
+    quorate: 'backup/1',
+    cluster: cluster.name,
+    ...source,
+    ...measured,
+    endedAt: new Date(Math.max(ms, ownMs)).toISOString(),
+    run: context.run.id,
+    recipients: [...(cluster.backup?.recipients ?? [])],
+  }
+  const store = (targets: readonly CopyTarget[]) => {
+    const sent = targets.filter(
+      ({ host, directory }) => encrypt || host !== keeping.from || directory !== directoryOf(saved),
+    )
+    const bytesPerSecond = Math.ceil(keeping.bytesPerSecond / Math.max(1, sent.length))
+    return storeCopies(context, targets, { ...keeping, bytesPerSecond, encrypt, facts })
+  }
+  const stored = await (seconds ? storeTwice(store, places, seconds) : store(places)).catch(
+    async (error: unknown) => {
+      // Without its job, a retry takes a new snapshot.
+      if (encrypt && isHostFailure(error))
+        await attempt(async () => {
+          await forgetJob(taker, job)
+          await taker.exec({ argv: removeArgv(saved), privileged: true })
+        })
+      throw error
     },
-  })
+  )
   // The unencrypted snapshot must not stay on the host that saved it, unless it is one of the copies.
-  const forget = { argv: removeArgv(saved) }
   if (!stored.copies.some(({ host, path }) => host === keeping.from && path === saved))
-    await context.host(keeping.from).job(jobKey(context, 'forget'), forget, { signal: context.signal })
+    await taker.job(jobKey(context, 'forget'), { argv: removeArgv(saved) }, { signal: context.signal })
   return stored
+}
+
+type Stored = Awaited<ReturnType<typeof storeCopies>>
+
+/** `missed` is empty if there are two copies in the end. */
+async function storeTwice(
+  store: (targets: readonly CopyTarget[]) => Promise<Stored>,
+  first: readonly CopyTarget[],
+  seconds: AsyncIterable<CopyTarget>,
+): Promise<Stored> {
+  const missed: string[] = []
+  let [kept, copies]: [readonly CopyTarget[], Stored['copies'] | undefined] = [first, undefined]
+  for await (const second of seconds) {
+    const targets = [...kept, second]
+    const tried = await attempt(() => store(targets))
+    if ('why' in tried) missed.push(tried.why)
+    else if (tried.value.copies.length > 1) return { ...tried.value, missed: [] }
+    else {
+      const [{ host }] = (copies = tried.value.copies)
+      kept = targets.filter((one) => one.host === host)
+      missed.push(...tried.value.missed)
+    }
+  }
+  if (copies) return { copies, missed }
+  if (missed.length > 0) throw new ActionError([...new Set(missed)].join(' '))
+  return store(first)
 }

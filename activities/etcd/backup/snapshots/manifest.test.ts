@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
-import { backupsToPrune, whyNothingRemoved } from '../history/prune.ts'
+import { whyNothingRemoved } from '../history/prune.ts'
+import { backupsToPrune } from '../history/retention.ts'
 import { type BackupManifest, newestFirst } from './manifest.ts'
 import type { Backup } from './store.ts'
 

@@ -54,6 +54,10 @@ const stored = z.object({
   owner: z.string().optional(),
   /** The leased keys just after the snapshot; absent before version 0.4.0, or if they could not be read. */
   leased: leaseCensus.optional(),
+  /** `leased`, if the backup is encrypted: its JSON, encrypted with age and encoded in base64. */
+  sealedLeased: z.string().optional(),
+  /** Retention applies, even in a work directory. Absent before version 0.5.0. */
+  prunable: z.literal(true).optional(),
   /** The server token of k3s or RKE2, encrypted with age and encoded in base64. */
   token: z.string().optional(),
   /** The age recipients that the file is encrypted to; empty if it is not encrypted. */

@@ -11,7 +11,6 @@ import { withinTime } from '../../../common/within-time.ts'
 import { ifAnswered } from '../../access/client/errors.ts'
 import { hashAt } from '../../access/client/hash-at.ts'
 import { findEtcdctlAccess } from './etcdctl-access.ts'
-import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory } from './destinations.ts'
 import { durableFunctions, evenFunctions, plainName } from '../../../host/files/shell-functions.ts'
 import { shellScript } from '../../../common/shell-script.ts'
@@ -65,12 +64,18 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
     .readThroughQuorum({ signal: context.signal })
   const showSaved = (done: number) =>
     context.progress({ text: 'saving', done, total: dbSizeBytes, unit: 'bytes' })
-  const save = (part: readonly string[], { flags, login } = { flags: [] as readonly string[], login: '' }) =>
-    host.job(
-      jobKey(context, [...(isOwn ? [] : [tag]), ...part].join('.') || undefined),
+  let job = ''
+  const save = (
+    part: readonly string[],
+    { flags, login } = { flags: [] as readonly string[], login: '' },
+  ) => {
+    job = jobKey(context, [...(isOwn ? [] : [tag]), ...part].join('.') || undefined)
+    return host.job(
+      job,
       { argv: ['sh', '-c', script, 'backup', ...words, ...more, ...flags], stdin: `${login}\n${begunAt}\n` },
       { signal: context.signal, onOutput: (output) => reportSaved(output, showSaved) },
     )
+  }
   const saveThroughWorker = async () => {
     await sendSnapshot(context, taking, received)
     return save(['received'])
@@ -101,9 +106,13 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
     ...facts,
     takenAt,
     path: lineOf(lines, 'file'),
+    job,
     ...(await readKeysAt(context, taking, facts.revision)),
   }
 }
+
+/** Returns the space to reserve for a snapshot, allowing for database growth. */
+export const snapshotBytes = (dbSizeBytes: number): number => Math.ceil(dbSizeBytes * 1.1) + 16 * 1024 * 1024
 
 /** Returns a short tag for a file name that is the same for every attempt at this step. */
 export const tagOf = (context: ActionContext, part?: string): string =>
@@ -167,24 +176,22 @@ export function reportSaved(output: string, report: (bytes: number) => void): vo
 }
 
 /**
- * Removes snapshots without a manifest that failed attempts left on the members' hosts and on `others`. This is safe
+ * Removes snapshots without a manifest that failed attempts left on some hosts. This is safe
  * because only one run at a time works on a cluster, so no other run is about to write the manifest. Unreachable hosts
  * are skipped until the next backup.
  */
-export async function forgetLeftovers(context: ActionContext, cluster: Cluster, others: readonly string[]) {
+export async function forgetLeftovers(context: ActionContext, cluster: Cluster, hosts: readonly string[]) {
   await Promise.all(
-    [...new Set([...(cluster.managed ? [] : Object.values(cluster.members)), ...others])].map(
-      async (name) => {
-        const host = context.host(name)
-        const argv = ['sh', '-c', leftoversScript, 'leftovers', ownDirectory(host), plainName(cluster.name)]
-        const removed = withinTime(
-          { ms: 15_000, signal: context.signal },
-          (signal) => host.job(jobKey(context, 'leftovers'), { argv }, { signal }),
-          () => new ActionError(`${name} did not remove leftover snapshots within 15 s.`),
-        )
-        await removed.catch(() => undefined)
-      },
-    ),
+    [...new Set(hosts)].map(async (name) => {
+      const host = context.host(name)
+      const argv = ['sh', '-c', leftoversScript, 'leftovers', ownDirectory(host), plainName(cluster.name)]
+      const removed = withinTime(
+        { ms: 15_000, signal: context.signal },
+        (signal) => host.job(jobKey(context, 'leftovers'), { argv }, { signal }),
+        () => new ActionError(`${name} did not remove leftover snapshots within 15 s.`),
+      )
+      await removed.catch(() => undefined)
+    }),
   )
 }
 

@@ -1,6 +1,7 @@
 import { basename } from 'node:path/posix'
 import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
 import { ActionError, attempt, isHostFailure, InputError } from '../../../common/failure.ts'
+import { sha256Of } from '../../../common/sha256.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { durableFunctions, plainName } from '../../../host/files/shell-functions.ts'
@@ -10,10 +11,15 @@ import type { BackupManifest } from './manifest.ts'
 import { sendFile, type Sending, type SentFile, uploadToBucket } from './send-file.ts'
 import type { TakenSnapshot } from './snapshot.ts'
 import { copyTimelines } from './repository.ts'
-import { type Backup, findBackups } from './store.ts'
+import { type Backup, type Backups, findBackups } from './store.ts'
 import { type BackupLocation, ownDirectory } from './destinations.ts'
 import { Lineage, type TimelineRecord } from './timeline.ts'
 import { type ExportMarker, timelineOfExport } from './exported.ts'
+
+export interface CopyTarget extends BackupLocation {
+  /** Throws `ActionError` if the copy must not be written for lack of space. */
+  readonly requireRoom?: () => Promise<void>
+}
 
 export interface Storing {
   /** The host that has the snapshot. */
@@ -24,6 +30,8 @@ export interface Storing {
   readonly bytesPerSecond: number
   /** The members' hosts. They also store the timelines, so that each host can later be matched to its cluster. */
   readonly memberHosts: readonly string[]
+  /** Other directories with backups of the cluster, whose sequence numbers count too. */
+  readonly others?: readonly BackupLocation[]
   /** Set if the data was restored from an export. */
   readonly exported?: ExportMarker
   readonly facts: Omit<BackupManifest, 'sequence' | 'file' | 'storedBytes' | 'storedSha256'>
@@ -33,17 +41,18 @@ export interface Storing {
  * Stores a snapshot in all destinations concurrently, skipping copies from an earlier attempt. `missed` has a sentence
  * for each destination that did not receive a copy. Throws if all fail.
  */
-export async function storeCopies(
-  context: ActionContext,
-  places: readonly BackupLocation[],
-  storing: Storing,
-) {
+export async function storeCopies(context: ActionContext, places: readonly CopyTarget[], storing: Storing) {
   const { taken, encrypt, facts } = storing
   const file = `${basename(taken.path)}${encrypt ? '.age' : ''}`
   const own = storing.memberHosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
-  const looks = await Promise.all(
-    [...places, ...own].map((place) => findBackups(context, facts.cluster, [place])),
-  )
+  const listings = new Map<string, Promise<Backups>>()
+  const list = (place: BackupLocation) => {
+    const key = `${place.host}:${place.directory}`
+    const listing = listings.get(key) ?? findBackups(context, facts.cluster, [place])
+    listings.set(key, listing)
+    return listing
+  }
+  const looks = await Promise.all([...places, ...own, ...(storing.others ?? [])].map(list))
   const known = looks.flatMap(({ backups }) => backups)
   const found = { timelines: looks.flatMap(({ timelines }) => timelines) }
   const records = found.timelines.map(({ timeline }) => timeline)
@@ -59,19 +68,19 @@ export async function storeCopies(
   const sequence = 1 + Math.max(0, ...known.map(({ manifest }) => manifest.sequence))
   const shared = known.find(isThis)?.manifest ?? { ...facts, sequence, file }
   const ends = await Promise.allSettled(
-    places.map(async (place, at): Promise<Backup> => {
+    places.map(async ({ requireRoom, ...place }, at): Promise<Backup> => {
       const { backups = [], silent = [], unknown = [] } = looks[at] ?? {}
       // Trying an unreachable destination would only cost another timeout.
       if (silent.length > 0 && places.length > 1) throw new ActionError(unknown.join(' '))
+      const [earlier, path] = [backups.find(isThis), pathIn(place.directory, file)]
+      if (!earlier && !(place.host === storing.from && path === taken.path)) await requireRoom?.()
       // Write the timelines first, so that each destination on its own shows which cluster its backups belong to.
       await copyTimelines(context, place, timelines, found)
-      const earlier = backups.find(isThis)
       if (earlier) return earlier
-      const path = pathIn(place.directory, file)
       const { sizeBytes, sha256 } = await storeFile(context, { ...place, path }, storing)
       const manifest = { ...shared, storedBytes: sizeBytes, storedSha256: sha256 }
       const copy = { host: place.host, path, manifest, present: true }
-      await writeManifest(context, copy, at)
+      await writeManifest(context, copy)
       return copy
     }),
   )
@@ -118,17 +127,13 @@ async function storeFile(
 }
 
 /** Without a manifest, a file does not count as a backup. */
-async function writeManifest(
-  context: ActionContext,
-  { host, path, manifest }: Backup,
-  at: number,
-): Promise<void> {
+async function writeManifest(context: ActionContext, { host, path, manifest }: Backup): Promise<void> {
   const { signal } = context
   const stdin = `${JSON.stringify(manifest, undefined, 2)}\n`
   if (isNoHost(host))
     return context.bucket(manifest.cluster, host, signal).put(`${path}.json`, Buffer.from(stdin))
   const argv = ['sh', '-c', script, 'manifest', `${path}.json`]
-  const key = jobKey(context, at === 0 ? 'manifest' : `manifest.${at}`)
+  const key = jobKey(context, `manifest.${sha256Of(path).slice(0, 10)}`)
   await context.host(host).job(key, { argv, stdin }, { signal })
 }
 

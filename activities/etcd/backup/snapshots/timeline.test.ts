@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
 import { seed } from '../../../../test/support/breadth.ts'
 import { type BackupManifest, manifest as manifestSchema } from './manifest.ts'
-import { prunable } from '../history/prune.ts'
+import { prunable } from '../history/removal.ts'
 import type { Backup } from './store.ts'
 import { clusterIdOf, guessLineage, Lineage, type TimelineRecord } from './timeline.ts'
 

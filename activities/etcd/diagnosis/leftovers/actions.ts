@@ -8,6 +8,7 @@ import { jobKey } from '../../../engine/action/job-key.ts'
 import { forgetJob } from '../../../host/ssh/forget-job.ts'
 import { jobsDirectory } from '../../../host/ssh/job.ts'
 import { readOutput } from '../../access/host/ask.ts'
+import { removeBackup } from '../../backup/history/removal.ts'
 import { findLeftovers } from './find.ts'
 import { reasonsToKeep } from './judge.ts'
 import { leftoverKinds } from './recognise.ts'
@@ -19,6 +20,7 @@ const choice = z.strictObject({
   cluster: z.string().describe('The cluster'),
   olderThanMs: z.int().min(0).describe('The minimum age of a leftover that can be removed'),
   kinds: z.array(z.enum(leftoverKinds)).default([]).describe('Only these kinds can be removed; default: all'),
+  backups: z.boolean().default(false).describe('The kind `backup` can be removed even if `kinds` is empty'),
 })
 
 const leftover = z.strictObject({
@@ -43,7 +45,7 @@ const mostListed = 300
 export const leftoversList = defineAction({
   name: 'etcd.leftovers.list',
   title: 'list leftovers on the hosts',
-  doc: `Lists the old data directories, snapshots, private keys, binaries, configuration copies and jobs that runs have left on a cluster's hosts, and reports which must be kept. Lists at most ${mostListed}, with removable and large ones first. Read-only.`,
+  doc: `Lists the old data directories, snapshots, private keys, binaries, configuration copies and jobs that runs have left on a cluster's hosts, and the backups that versions before 0.5.0 kept without a limit, and reports which must be kept. Lists at most ${mostListed}, with removable and large ones first. Read-only.`,
   effect: 'read',
   needs: ['host'],
   subject: ['cluster'],
@@ -95,10 +97,16 @@ export const leftoversRemove = defineAction({
   example: { cluster: 'demo', olderThanMs: 604_800_000, paths: ['host-1:/var/lib/quorate/jobs'] },
   timeoutMs: 30 * 60_000,
   run: async ({ paths, ...asked }, context) => {
-    const { all, jobWords } = await judge(asked, context)
+    const { all, backups, jobWords } = await judge(asked, context)
     const chosen = all.filter((one) => one.keep === '' && paths.includes(nameOf(one)))
     const removeOn = async (name: string) => {
-      const [host, here] = [context.host(name), chosen.filter((one) => one.host === name)]
+      for (const { backup } of backups)
+        if (backup.host === name && chosen.some((one) => nameOf(one) === nameOf(backup)))
+          await removeBackup(context, backup)
+      const [host, here] = [
+        context.host(name),
+        chosen.filter((one) => one.host === name && one.kind !== 'backup'),
+      ]
       const files = here.filter(({ kind }) => kind !== 'jobs').map(({ path }) => path)
       const remove = async (part: string, script: string, words: readonly string[]) => {
         const key = jobKey(context, part)
@@ -115,18 +123,21 @@ export const leftoversRemove = defineAction({
   },
 })
 
-async function judge({ cluster, olderThanMs, kinds }: z.output<typeof choice>, context: ActionContext) {
+async function judge(asked: z.output<typeof choice>, context: ActionContext) {
+  const { cluster, olderThanMs, kinds } = asked
   if (context.runs === undefined)
     throw new ActionError('Cannot determine which runs are active, because this worker has no audit log.')
-  const { all, openOn, unknown } = await findLeftovers(context, cluster, context.runs)
+  const { all, backups, openOn, unknown } = await findLeftovers(context, cluster, context.runs)
   const jobWords = (host: string) => [
     jobsDirectory(context.host(host)),
     String(Math.ceil(olderThanMs / 1000)),
     context.run.key,
     ...(openOn.get(host) ?? []),
   ]
+  const isChosen = (kind: Leftover['kind']) =>
+    kinds.length > 0 ? kinds.includes(kind) : kind !== 'backup' || asked.backups
   const unchosen = (kind: Leftover['kind'], ageMs: number) =>
-    kinds.length > 0 && !kinds.includes(kind) ? 'other-kind' : ageMs < olderThanMs ? 'too-young' : ''
+    !isChosen(kind) ? 'other-kind' : ageMs < olderThanMs ? 'too-young' : ''
   const jobs = [...openOn.keys()].map(async (host): Promise<readonly Leftover[]> => {
     const remote = context.host(host)
     const words = ['count', ...jobWords(host)]
@@ -147,10 +158,15 @@ async function judge({ cluster, olderThanMs, kinds }: z.output<typeof choice>, c
     run,
     keep: needed ?? unchosen(kind, ageMs),
   }))
-  return { all: [...files, ...(await Promise.all(jobs)).flat()], jobWords, unknown }
+  const old = backups.map(({ backup: { host, path, manifest }, needed }): Leftover => {
+    const ageMs = Math.max(0, Date.now() - Date.parse(manifest.takenAt)) || 0
+    const keep = needed ?? unchosen('backup', ageMs)
+    return { host, path, kind: 'backup', sizeBytes: manifest.storedBytes, ageMs, run: manifest.run, keep }
+  })
+  return { all: [...files, ...old, ...(await Promise.all(jobs)).flat()], backups, jobWords, unknown }
 }
 
-const nameOf = ({ host, path }: Leftover): string => `${host}:${path}`
+const nameOf = ({ host, path }: Pick<Leftover, 'host' | 'path'>): string => `${host}:${path}`
 
 const sizeOf = (items: readonly Leftover[]): number =>
   items.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
@@ -158,7 +174,9 @@ const sizeOf = (items: readonly Leftover[]): number =>
 function summaryOf(items: readonly Leftover[]): string {
   const kinds = leftoverKinds.filter((kind) => items.some((one) => one.kind === kind))
   const hosts = [...new Set(items.flatMap(({ kind, host }) => (kind === 'data' ? [host] : [])))]
-  const named = kinds.map((kind) => (kind === 'data' ? `old data on ${listed(hosts, 3)}` : kind))
+  const named = kinds.map((kind) =>
+    kind === 'data' ? `old data on ${listed(hosts, 3)}` : kind === 'backup' ? 'old backups' : kind,
+  )
   return `${countOf(items.length, 'leftover')} (${bytesText(sizeOf(items))}: ${named.join('; ')})`
 }
 

@@ -9,6 +9,7 @@ import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { readWalSegment } from '../../access/host/wal-end.ts'
 import { inspectCurrentMembers } from '../../quorum/status/as-it-is.ts'
 import { isContinued, type LeftoverFacts, type LiveCluster, whyNeeded } from './judge.ts'
+import { findOldBackups } from './old-backups.ts'
 import { readLeftovers } from './read.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { findBackups } from '../../backup/snapshots/store.ts'
@@ -53,9 +54,13 @@ export async function findLeftovers(context: ActionContext, clusterName: string,
   const read = hosts.flatMap((host) => ('value' in host ? [{ name: host.name, ...host.value }] : []))
   const listed = read.flatMap(({ found }) => found)
   const serving = live.healthy ? servingHost({ context, cluster }, seen) : undefined
-  const all = serving ? await withPlaces(serving, listed, live) : listed
+  const [all, backups] = await Promise.all([
+    serving ? withPlaces(serving, listed, live) : listed,
+    findOldBackups({ context, cluster }, live),
+  ])
   return {
     all: all.map((one) => ({ ...one, needed: whyNeeded(one, all, live) })),
+    backups,
     /** For each host that was read: the keys of the runs that may be active. */
     openOn: new Map(read.map(({ name, openHere }) => [name, openHere])),
     unknown: hosts.flatMap((host) => ('why' in host ? [`${host.name} could not be read: ${host.why}`] : [])),

@@ -10,6 +10,7 @@ export const reasonsToKeep = {
   unhealthy: 'the cluster is not healthy',
   unreadable: 'its data cannot be identified',
   'last-copy': 'it may be the last copy of some writes',
+  newest: 'too few newer backups are verified',
   'too-young': 'it is too new',
   'other-kind': 'kind not selected',
 } as const

@@ -22,6 +22,8 @@ test.each([
   ['/w/restore/KEY', 'snapshot'],
   ['/w/restore/KEY.h1.scratch', 'snapshot'],
   ['/w/backups/demo-survivor-h1-KEY.db', 'snapshot'],
+  ['/w/backups/demo-survivor-h1-KEY.db.age', 'snapshot'],
+  ['/w/restore/KEY.h1.demo.db.age', 'snapshot'],
   ['/w/restore/KEY.h1.sent', 'other'],
   ['/w/throwaway/KEY.tried.try.log', 'other'],
   ['/w/database_var_lib_etcd.quorate-KEY', 'other'],

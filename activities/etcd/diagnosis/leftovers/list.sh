@@ -38,7 +38,7 @@ for word; do
     in:*) for path in "${word#in:}"/*quorate* "${word#in:}"/.*quorate*; do entry "$path"; done ;;
   esac
 done
-for path in "$work"/restore/* "$work"/backups/*-survivor-*.db "$work"/files/* "$work"/keys/* "$work"/transfers/* "$work"/throwaway/* "$work"/new-* "$work"/database_*; do
+for path in "$work"/restore/* "$work"/backups/*-survivor-*.db* "$work"/files/* "$work"/keys/* "$work"/transfers/* "$work"/throwaway/* "$work"/new-* "$work"/database_*; do
   entry "$path"
 done
 for path in "$versions"/[0-9]*; do ! is_staged "$path" || entry "$path" p; done

@@ -1,6 +1,15 @@
 import { basename, dirname } from 'node:path/posix'
 
-export const leftoverKinds = ['data', 'snapshot', 'key', 'programs', 'config', 'other', 'jobs'] as const
+export const leftoverKinds = [
+  'data',
+  'snapshot',
+  'key',
+  'programs',
+  'config',
+  'other',
+  'jobs',
+  'backup',
+] as const
 
 export type LeftoverKind = (typeof leftoverKinds)[number]
 
@@ -48,7 +57,7 @@ export function recogniser(originals: Originals): (path: string) => Recognised |
       ] as const,
     ]),
     ['snapshot', String.raw`${work}/restore/${key}(?:\.[^/]+)?(?<!\.sent)`],
-    ['snapshot', String.raw`${work}/backups/[^/]+-survivor-[^/]+-${key}\.db`],
+    ['snapshot', String.raw`${work}/backups/[^/]+-survivor-[^/]+-${key}\.db(?:\.age)?`],
     ...keys.map((path) => ['key', String.raw`${kept(path)}(?<!\.none|\.sum)`] as const),
     ...[...keys, ...files].map((path) => ['config', kept(path)] as const),
     ['config', `${work}/files/${key}`],

@@ -153,15 +153,16 @@ async function readClock(host: RemoteHost): Promise<Facts> {
 }
 
 /**
- * Finds leftover keys and snapshots. If backups are unencrypted anyway, ignores a survivor's snapshot that is stored
+ * Finds leftover keys and plain snapshots. If backups are unencrypted anyway, ignores a survivor's snapshot that is stored
  * with the backups.
  */
 async function readSecrets(host: RemoteHost, { backup }: Cluster, places: LeftoverPlaces): Promise<Facts> {
   const { entries, marked } = await readLeftovers(host, places)
-  const isPlainAnyway = (path: string) => !backup?.recipients?.length && path.startsWith(ownDirectory(host))
+  const isHarmless = (path: string) =>
+    path.endsWith('.age') || (!backup?.recipients?.length && path.startsWith(ownDirectory(host)))
   return {
     secrets: entries.flatMap(({ kind, path, run, isUsed }) =>
-      (kind === 'key' || kind === 'snapshot') && !isUsed && !marked.includes(run) && !isPlainAnyway(path)
+      (kind === 'key' || kind === 'snapshot') && !isUsed && !marked.includes(run) && !isHarmless(path)
         ? [{ kind, path }]
         : [],
     ),

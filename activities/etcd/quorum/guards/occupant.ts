@@ -143,7 +143,7 @@ export function whyShared(inventory: Inventory, cluster: Cluster, host: string):
   return undefined
 }
 
-function sameMachine({ hosts }: Inventory, one: string, other: string): boolean {
+export function sameMachine({ hosts }: Inventory, one: string, other: string): boolean {
   const [a, b]: (Host | undefined)[] = [hosts[one], hosts[other]]
   return one === other || (!!a && !!b && a.address === b.address && a.ssh.port === b.ssh.port)
 }

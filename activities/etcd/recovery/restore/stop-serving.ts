@@ -8,7 +8,7 @@ import { defineAction, type Precondition } from '../../../engine/action/action.t
 import { findBandwidth } from '../../backup/snapshots/bandwidth.ts'
 import { loginReadable } from '../../backup/snapshots/etcdctl-access.ts'
 import { keepSnapshot } from '../../backup/snapshots/keep-snapshot.ts'
-import { backupSource, canTakeOn, recipientsValid } from '../../backup/snapshots/preconditions.ts'
+import { backupSource, canTakeOn, recipientsValid } from '../../backup/take/preconditions.ts'
 import { tagOf, takeSnapshot } from '../../backup/snapshots/snapshot.ts'
 import { findBackups } from '../../backup/snapshots/store.ts'
 import { ownDirectory } from '../../backup/snapshots/destinations.ts'
@@ -28,9 +28,8 @@ const sourcesUsable: Precondition<{ readonly cluster: string; readonly hosts: re
   inputs: ['cluster', 'hosts'],
   check: async ({ cluster, hosts }, context) => {
     const serving = await waitForAll(hosts.map((host) => readServing(etcdHost({ cluster, host }, context))))
-    const asked = { cluster, avoid: '', beforeDefragment: false }
     return allOf(
-      await Promise.all(sourcesAmong(serving.flat()).map(({ host }) => canTakeOn(context, asked, host.name))),
+      await Promise.all(sourcesAmong(serving.flat()).map(({ host }) => canTakeOn(host, host.name))),
     )
   },
 }

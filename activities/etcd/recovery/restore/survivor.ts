@@ -10,7 +10,7 @@ import { findPeerUrls } from '../../config/files/member-urls.ts'
 import { findScratch } from '../../access/host/places.ts'
 import { readOwner } from '../../access/managers/owner.ts'
 import { ActionError } from '../../../common/failure.ts'
-import { memberOn } from '../../../common/look-up.ts'
+import { clusterNamed, memberOn } from '../../../common/look-up.ts'
 import { acknowledgeUnreachable } from '../../quorum/guards/acknowledge.ts'
 import { othersFenced } from './fence.ts'
 import { logInPlace } from '../../config/files/logs-elsewhere.ts'
@@ -22,6 +22,9 @@ import { readAddedLog, requestsIn } from '../../access/temporary/added-log.ts'
 import { discardedAdvice, whyUnproven } from '../../access/temporary/proof.ts'
 import { originOfMember } from '../../access/temporary/scratch.ts'
 import { directoryOf, hostFiles } from '../../backup/snapshots/files.ts'
+import { encryptSnapshot } from '../../backup/take/encrypt-leftovers.ts'
+import { recipientsValid } from '../../backup/take/preconditions.ts'
+import { waitForAll } from '../../../common/on-every-host.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { forgetJob } from '../../../host/ssh/forget-job.ts'
 import { shellScript } from '../../../common/shell-script.ts'
@@ -114,6 +117,33 @@ async function tryCopy(place: EtcdHost, electionMs: number) {
     )
   return { ...seen, path, hash, sizeBytes, sha256 }
 }
+
+export const survivorEncrypt = defineAction({
+  name: 'survivor.encrypt',
+  title: "encrypt the survivor's snapshot",
+  doc: 'Replaces the snapshot that survivor.try took in this run with an encrypted one, if the inventory has `backup.recipients`.',
+  effect: 'change',
+  needs: ['host'],
+  subject: ['cluster'],
+  input: z.strictObject({
+    cluster: input.shape.cluster,
+    hosts: z.array(z.string()).describe('The hosts that may have the snapshot'),
+  }),
+  output: z.strictObject({
+    path: z.string().describe('Path of the encrypted snapshot; "" if there is none'),
+  }),
+  example: { cluster: 'demo', hosts: ['host-1'] },
+  timeoutMs: limitMs,
+  preconditions: [recipientsValid],
+  run: async ({ cluster: name, hosts }, context) => {
+    const scope = { context, cluster: clusterNamed(context.inventory, name) }
+    const paths = hosts.map(async (host) => {
+      const path = survivorSnapshot(context.host(host), name, context)
+      return (await encryptSnapshot(scope, host, path, `${path}.age`)) ? `${path}.age` : ''
+    })
+    return { path: (await waitForAll(paths)).find(Boolean) ?? '' }
+  },
+})
 
 export const survivorForce = defineAction({
   name: 'survivor.force',

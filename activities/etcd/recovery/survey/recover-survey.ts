@@ -7,6 +7,7 @@ import { compareCopies } from './compare-copies.ts'
 import { askingEachHostOnce, observe } from '../../diagnosis/observe/observe.ts'
 import { hostViewOf } from './host-view.ts'
 import { readRepository, type Repository } from '../../backup/snapshots/repository.ts'
+import { withOpenedCensuses } from '../../backup/snapshots/sealed-census.ts'
 import { clusterOfMembers } from '../../diagnosis/rules/recovery.ts'
 import { dependsOnChanges, reportRecovery } from './recovery-report.ts'
 import { completeSurvey, survey } from './survey-view.ts'
@@ -58,7 +59,10 @@ export const recoverSurvey = defineAction({
       ...(defer === 'all' && { mostBytes }),
     })
     const clusterId = observing.then((seen) => clusterOfMembers(seen.hosts))
-    const [observed, listed] = await Promise.all([observing, readRepository(context, cluster, clusterId)])
+    const [observed, listed] = await Promise.all([
+      observing,
+      readRepository(context, cluster, clusterId).then((found) => withOpenedCensuses(cluster, found)),
+    ])
     const isServing = observed.quorum.lost === 'no' && !observed.etcd.split
     let seen = await withHistory({ context, cluster }, observed, listed, verify > 0 && !isServing)
     // Members with different histories can follow one leader. Only their hashes tell them apart.

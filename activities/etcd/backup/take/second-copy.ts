@@ -1,0 +1,105 @@
+import { readFile } from 'node:fs/promises'
+import { hostname } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
+import { workersMachine } from '../../../../dsl/inventory/workers-machine.ts'
+import type { Answer } from '../../../common/answer.ts'
+import { ActionError, attempt } from '../../../common/failure.ts'
+import { readOutput } from '../../access/host/ask.ts'
+import type { ClusterScope } from '../../access/host/etcd-host.ts'
+import { type BackupLocation, defaultLocation, workerLocation } from '../snapshots/destinations.ts'
+import type { CopyTarget } from '../snapshots/store-copies.ts'
+import { type BackedUpSize, hasBackupRoom, type SpaceDemand, type Thinning } from './room.ts'
+
+/** How long to wait for a host while there are others to choose from. */
+export const patienceMs = 3000
+
+const bootIdFile = '/proc/sys/kernel/random/boot_id'
+
+/**
+ * Addresses do not identify a machine, and clones share /etc/machine-id. Containers see the boot ID of their host. The
+ * hosts of a process lab stand for separate machines.
+ */
+const machineScript = `{ cat ${bootIdFile} 2>/dev/null || uname -n; printenv QUORATE_LAB; } | tr -d '\\n'`
+
+/** Asks some hosts which machine they are, in the background. */
+export class Machines {
+  readonly #scope: ClusterScope
+  readonly #late = sleep(patienceMs, undefined, { ref: false })
+  readonly #asked
+
+  constructor(scope: ClusterScope, hosts: readonly string[]) {
+    this.#scope = scope
+    const ask = (host: string) =>
+      attempt(() => readOutput(scope.context.host(host), 'The boot ID', machineScript, []))
+    this.#asked = new Map([...new Set(hosts)].map((host) => [host, ask(host)]))
+    // A question that nobody waits for may reject when the step ends.
+    void Promise.allSettled(this.#asked.values())
+  }
+
+  /** Returns the hosts that respond promptly. */
+  async responding(): Promise<readonly string[]> {
+    const answers = [...this.#asked].map(async ([host, asked]) => {
+      const answer = await Promise.race([asked, this.#late])
+      return answer && 'value' in answer ? [host] : []
+    })
+    return (await Promise.all(answers)).flat()
+  }
+
+  /**
+   * Yields the default locations on machines other than that of `taker`: those on `hosts`, prompt ones first, and then
+   * the worker's. Adds the reasons for skipping the others to `skipped`.
+   */
+  async *besides(taker: string, hosts: readonly string[], skipped: string[]): AsyncIterable<BackupLocation> {
+    const { cluster, context } = this.#scope
+    const [first, prompt] = await Promise.all([this.#asked.get(taker), this.responding()])
+    const isSame = (machine: string) => first !== undefined && 'value' in first && first.value === machine
+    const sorted = hosts.toSorted((a, b) => Number(prompt.includes(b)) - Number(prompt.includes(a)))
+    for (const host of sorted.filter((one) => one !== taker)) {
+      const answer = await this.#asked.get(host)
+      if (answer && 'why' in answer) skipped.push(answer.why)
+      else if (answer && isSame(answer.value)) skipped.push(`${host} is the same machine as ${taker}.`)
+      else yield defaultLocation(cluster, context.host(host))
+    }
+    const own = await readFile(bootIdFile, 'utf8').catch(() => hostname())
+    if (isSame(own.trim())) skipped.push(`The worker runs on the same machine as ${taker}.`)
+    else yield* workerLocation(context)
+  }
+}
+
+/** Adds the check for free space to a location. A bucket has none. */
+export function targetAt(
+  { host, directory }: BackupLocation,
+  size: BackedUpSize,
+  fits: (demand: SpaceDemand) => Promise<Answer>,
+): CopyTarget {
+  const requireRoom = async () => {
+    const room = await fits({ host, directories: [directory], size })
+    if (room.is !== 'yes') throw new ActionError(room.why)
+  }
+  return isNoHost(host) && host !== workersMachine ? { host, directory } : { host, directory, requireRoom }
+}
+
+/** Yields each location as it is, and then again the full ones, with thinning. */
+export async function* secondTargets(
+  scope: ClusterScope,
+  locations: AsyncIterable<BackupLocation>,
+  size: BackedUpSize,
+  thinning: Thinning,
+): AsyncIterable<CopyTarget> {
+  const full: BackupLocation[] = []
+  for await (const place of locations)
+    yield targetAt(place, size, async (demand) => {
+      const room = await hasBackupRoom(scope, demand)
+      if (room.is === 'no') full.push(place)
+      return room
+    })
+  for (const place of full) yield targetAt(place, size, (demand) => thinning.makeRoom(demand))
+}
+
+export const onlyOneCopy = (host: string, reasons: readonly string[]): string =>
+  [
+    `There is only one copy, on ${host === workersMachine ? "the worker's machine" : host}.`,
+    ...new Set(reasons),
+    'Add a spare to the inventory, or a destination under backup.places.',
+  ].join(' ')
