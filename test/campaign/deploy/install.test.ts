@@ -59,6 +59,7 @@ describeOnHosts('a production installation', () => {
         .replace('https://quorate.example.org', `${site.url} --ca login.crt`)
         .replace('https://login.example.org', site.provider),
     )
+    await eventually(() => sh('quorate backups demo | grep "^demo .*[.]db"'), 120_000)
     const started = () => site.on('h1', 'systemctl show -P InvocationID etcd')
     const before = await started()
     const ada = await logIn('ada', `${site.url}/runbooks/etcd-rolling-restart`)
