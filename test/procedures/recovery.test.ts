@@ -38,7 +38,7 @@ describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (ver
         await moreWrites(client)
         const sound = await backup()
         const truncated = await backup()
-        truncateSync(textOf(truncated['path']), 5000)
+        for (const copy of truncated['copies'] as string[]) truncateSync(copy.replace(/^\w+:/, ''), 5000)
         // The backup now names a former holder of the lock.
         await application.passLock()
         const hosts = Object.values(world.lab.members)

@@ -33,7 +33,8 @@ test.each([
   ['etcd.inspect', {}, 0, 0],
   ['service.status', { host: 'h1' }, 4, 0],
   // The backup also queries each member's host for its timelines, and writes the first timeline to it.
-  ['etcd.backup', {}, 10, 9],
+  // For the second copy, it asks each host which machine it is, and sends the snapshot to a spare.
+  ['etcd.backup', {}, 16, 15],
   ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 20, 4],
   ['service.restart', { host: 'h1' }, 9, 1],
   ['service.stop', { host: 'h1' }, 17, 1],
@@ -92,7 +93,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
     try {
       const inputs = { version: await offerVersion(older, '3.6'), soak: '0s', ask: false }
       expect(await counts('etcd-rolling-upgrade', inputs, older)).toEqual([
-        [31, 78, 238, 45],
+        [31, 86, 259, 55],
         [9, 48, 102, 9, 63],
       ])
     } finally {
@@ -110,7 +111,7 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   test('move', async () => {
     await demote('etcd-3')
     expect(await counts('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })).toEqual([
-      [25, 76, 175, 24],
+      [25, 80, 188, 30],
       [10, 37, 88, 8, 54],
     ])
   })
@@ -118,14 +119,14 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   campaignTest('replacement', async () => {
     await demote('etcd-2')
     expect(await counts('etcd-replace-member', { member: 'etcd-2', to: 'h5', stable: '0s' })).toEqual([
-      [39, 67, 161, 15],
+      [39, 69, 169, 20],
       [1, 1, 4, 0, 0],
     ])
   })
 
   campaignTest.each([
-    ['survivor', [48, 106, 548, 42], [13, 25, 150, 17, 93]],
-    ['snapshot', [44, 91, 449, 40], [19, 33, 182, 20, 119]],
+    ['survivor', [49, 110, 544, 47], [13, 26, 144, 17, 92]],
+    ['snapshot', [44, 96, 451, 46], [19, 34, 176, 20, 119]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)
