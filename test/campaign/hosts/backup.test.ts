@@ -90,7 +90,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     await world.lab.fillDisk('h4')
     try {
       expect(await failureMessage(await run('etcd-backup'))).toMatch(
-        /Not enough free space on h4 for the backup: \/var\/lib has 0 B free, but 1\d.* MiB is needed/,
+        /Not enough free space on h4 for a snapshot .*: \/var\/lib has 0 B free, but 38\d MiB is needed/,
       )
     } finally {
       await world.lab.freeDisk('h4')

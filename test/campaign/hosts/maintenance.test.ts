@@ -75,16 +75,17 @@ describeOnHosts('etcd-maintenance', () => {
 
     test('refuses before its backup if that would take the room of the defragmentation', async () => {
       await overwrite(40)
-      const members = Object.values(hosts())
+      // A spare with room would take the backup.
+      const all = world.lab.hosts.map(({ name }) => name)
       const leave =
         'fallocate -l $(($(df --output=avail -B1 /var/lib | tail -n 1) - 80000000)) /var/lib/other'
-      for (const host of members) await world.lab.run(host, ['sh', '-c', leave])
+      for (const host of all) await world.lab.run(host, ['sh', '-c', leave])
       try {
         expect(await failureMessage(await maintain())).toMatch(
           /Not enough free space .* and the subsequent defragmentation/,
         )
       } finally {
-        for (const host of members) await world.lab.run(host, ['rm', '/var/lib/other'])
+        for (const host of all) await world.lab.run(host, ['rm', '/var/lib/other'])
       }
       await (await maintain()).result()
     })
