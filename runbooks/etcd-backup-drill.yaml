@@ -119,4 +119,5 @@ outputs:
   notCompared: ${{ steps.sent.unknown + steps.drill.notCompared + vars.notCompared }}
   version: ${{ steps.drill.version }}
   wholeUntil: ${{ vars.wholeUntil }}
+  recoverable: ${{ steps.kept.backupVerdict.summary }}
   needs: ${{ steps.drill.needs }} # What a restore onto new hosts needs besides this backup.

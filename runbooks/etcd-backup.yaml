@@ -71,7 +71,8 @@ outputs:
   differing: ${{ steps.backup.differing }}
   encrypted: ${{ steps.backup.encrypted }}
   takenAt: ${{ steps.backup.takenAt }}
-  backups: ${{ steps.kept.backups.size() }}
+  backups: ${{ steps.kept.count }}
+  recoverable: ${{ steps.kept.backupVerdict.summary }}
   copies: ${{ steps.backup.copies }}
   missed: ${{ steps.backup.missed }}
   thinned: '${{ has(steps.backup.thinned) ? steps.backup.thinned : [] }}'

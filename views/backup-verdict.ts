@@ -66,3 +66,7 @@ export const backupVerdict = z.strictObject({
 export type BackupVerdict = z.output<typeof backupVerdict>
 
 export const verdictWords = { yes: 'Yes', doubt: 'In doubt', no: 'No' } as const
+
+/** Returns the problems that the summary does not state. */
+export const furtherProblems = ({ problems }: BackupVerdict): readonly BackupProblem[] =>
+  problems.slice(problems[0]?.isDecisive ? 1 : 0)

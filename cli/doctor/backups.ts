@@ -6,6 +6,7 @@ import { createEnvironment, pluginOf } from '../../activities/environment.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
+import { furtherProblems } from '../../views/backup-verdict.ts'
 
 const { ok, warning, unknown } = findingsOf('backups')
 
@@ -30,9 +31,9 @@ export function checkBackups(
     const judged = await attempt(() => withinTime(limits, (signal) => judge(environment, name, signal), late))
     const remedy = `See \`quorate backups ${name}\`.`
     if ('why' in judged) return [unknown(`Could not check the backups of ${name}. ${judged.why}`, remedy)]
-    const { answer, summary, problems } = judged.value
+    const { answer, summary } = judged.value
     const text = `Could ${name} be recovered from its backups? ${summary}`
-    const others = problems.filter(({ message }) => !summary.includes(message))
+    const others = furtherProblems(judged.value)
     return [
       answer === 'yes' ? ok(text) : warning(text, remedy),
       ...others.map(({ message }) => warning(`${name}: ${message}`, remedy)),

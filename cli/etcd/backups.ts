@@ -79,6 +79,7 @@ if a destination is unreachable or a backup is broken.`,
             ? 'No backups could be listed.'
             : 'No backups found.',
       )
+      const { furtherProblems } = await import('../../views/backup-verdict.ts')
       const { timelineLines } = await import('../../views/timelines.ts')
       for (const { cluster, latest, timelines } of clusters) {
         if (latest || timelines.length > 1)
@@ -91,9 +92,7 @@ if a destination is unreachable or a backup is broken.`,
       }
       for (const problem of new Set(problems)) terminal.err(plainLine(problem))
       for (const { cluster, verdict } of clusters) {
-        const others = verdict.problems.filter(
-          ({ code, message }) => code !== 'backup-damaged' && !verdict.summary.includes(message),
-        )
+        const others = furtherProblems(verdict).filter(({ code }) => code !== 'backup-damaged')
         for (const line of [
           '',
           `Could ${cluster} be recovered from its backups? ${verdict.summary}`,

@@ -1,7 +1,7 @@
 import { clientUrl } from '../../../../dsl/etcd/layout.ts'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../../common/failure.ts'
-import { withinTime } from '../../../common/within-time.ts'
+import { unlessAborted } from '../../../common/unless-aborted.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { lacksLogin } from '../../access/client/pool.ts'
@@ -103,16 +103,15 @@ export const readClusterTime = async (context: ClockContext, cluster: Cluster): 
 async function readMemberClocks(context: ClockContext, cluster: Cluster): Promise<readonly ClockReading[]> {
   const hosts = Object.values(cluster.members)
   const readings: ClockReading[] = []
-  const askAll = (signal: AbortSignal) =>
-    new Promise<unknown>((resolve) => {
-      const asked = hosts.map(async (host) => {
-        readings.push(await readMemberClock({ ...context, signal }, cluster, host))
-        if (2 * readings.filter((one) => agrees(ownOffsetMs(), one)).length >= hosts.length) resolve(true)
-      })
-      void Promise.allSettled(asked).then(resolve)
-    })
-  const late = () => new ActionError('The members did not tell the time.')
-  await withinTime({ ms: patienceMs, signal: context.signal }, askAll, late).catch(() => undefined)
+  const enough = new AbortController()
+  const signal = AbortSignal.any([context.signal, enough.signal])
+  const timer = setTimeout(() => enough.abort(), patienceMs)
+  const asked = hosts.map(async (host) => {
+    readings.push(await readMemberClock({ ...context, signal }, cluster, host))
+    if (2 * readings.filter((one) => agrees(ownOffsetMs(), one)).length >= hosts.length) enough.abort()
+  })
+  await unlessAborted(Promise.allSettled(asked), signal).catch(() => undefined)
+  clearTimeout(timer)
   return [...readings]
 }
 
@@ -125,7 +124,7 @@ async function readMemberClock(context: ClockContext, cluster: Cluster, host: st
     return { leastMs: toldMs - performance.now(), mostMs: toldMs + 1000 - askedMs }
   }
   const url = `${clientUrl(layoutOn(cluster, host))}/version`
-  const options = { signal: context.signal, timeoutMs: patienceMs }
+  const options = { timeoutMs: patienceMs }
   return timed(() => context.cluster(cluster.name).readDate(host, url, options)).catch((error: unknown) => {
     if (lacksLogin(cluster, host) || context.signal.aborted) throw error
     const argv = ['date', '+%s']

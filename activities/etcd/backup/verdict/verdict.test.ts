@@ -55,7 +55,12 @@ async function judged(
 
 const scripted = {
   members: { m: 'h1' },
-  etcd: { h1: { service: { manager: 'script' }, config: { format: 'environment' } } },
+  etcd: {
+    h1: {
+      service: { manager: 'script', start: ['a'], stop: ['a'], status: ['a'], disable: ['a'], enable: ['a'] },
+      config: { format: 'environment' },
+    },
+  },
 }
 const places = (...names: string[]) => ({
   backup: { recipients: [], places: names.map((host) => ({ host, directory: '' })) },

@@ -107,6 +107,7 @@ function judgeDamage(
   })
   const missing = checks
     .map(({ record }) => record)
+    .filter(({ at }) => at > (source?.manifest.takenAt ?? ''))
     .filter(({ held }) => held && lineage.ownershipOf(held) === 'own' && isAhead(held, source, lineage))
     .slice(0, 1)
     .map(({ why }) => backupProblem('backup-missing', `${why} ${advice}`, { needsBackup: true }))
@@ -153,7 +154,7 @@ function judgeSource(
 /** The newest snapshot must have verified copies that no single machine takes with it. */
 function judgeCopies(
   { host, manifest }: Backup,
-  { backups }: Holdings,
+  { backups, silent }: Holdings,
   { cluster, hosts }: Circumstances,
 ): BackupProblem[] {
   const copies = backups.filter((one) => one.manifest.sha256 === manifest.sha256 && knownDefect(one) === '')
@@ -173,10 +174,13 @@ function judgeCopies(
     return [backupProblem('backup-unverified', message, { destination: modified.host })]
   }
   const named = (cluster.backup?.places ?? []).filter((one) => one.host !== undefined && !one.readOnly)
-  // Without a destination, a backup goes to two machines if there are two.
-  const needsBackup = named.length === 0 && machineOf(cluster.managed?.workHost ?? host) !== workersMachine
+  // Without a destination, a backup goes to two machines if there are two. One that is off may still have its copy.
+  const needsBackup =
+    named.length === 0 &&
+    silent.length === 0 &&
+    machineOf(cluster.managed?.workHost ?? host) !== workersMachine
   const next =
-    needsBackup || named.length > 1
+    needsBackup || named.length > 1 || silent.length > 0
       ? takeBackupAdvice(cluster)
       : 'Add a bucket or another host under backup.places in the inventory.'
   return [

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import type { BackupProblem, BackupVerdict } from '../../../../views/backup-verdict.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
@@ -40,6 +41,10 @@ type TakenBackup = z.output<typeof takenBackup>
 
 const [listingMs, longestPauseMs, wholeListingEveryMs] = [120_000, 6 * 3_600_000, 3_600_000]
 
+/** A worker starts at most four looks a second, so that hundreds of clusters do not slow its runs. */
+const turnMs = 250
+let nextTurnMs = 0
+
 class BackupWatch implements BackupWatcher {
   readonly everyMs: number
   readonly #ports: ContinuousPorts
@@ -57,6 +62,8 @@ class BackupWatch implements BackupWatcher {
 
   /** Returns false if it must look again soon: a problem counts only once two looks have seen it, because files move. */
   async look(...[inventory, cluster, signal]: Parameters<BackupWatcher['look']>): Promise<boolean> {
+    nextTurnMs = Math.max(nextTurnMs + turnMs, performance.now())
+    await sleep(nextTurnMs - performance.now(), undefined, { signal })
     const scope = { cluster, context: await createBackupContext(this.#ports.environment, inventory, signal) }
     const { holdings, verdict } = await this.#assess(scope)
     this.#ports.onVerdict(verdict)
@@ -82,8 +89,11 @@ class BackupWatch implements BackupWatcher {
     return withinTime({ ms: listingMs, signal: context.signal }, assess, late)
   }
 
-  #tell(cluster: string, { problems }: BackupVerdict): void {
-    const open = problems.filter(({ code }) => notified.has(code))
+  #tell(cluster: string, { problems, destinations }: BackupVerdict): void {
+    // A member's host that is down is an outage, not a problem of the backups.
+    const isOutage = ({ code, destination }: BackupProblem) =>
+      code === 'backup-destination-unreadable' && !destinations.some(({ name }) => name === destination)
+    const open = problems.filter((one) => notified.has(one.code) && !isOutage(one))
     for (const problem of open) this.#ports.raise(keyOf(problem), `${cluster}: ${problem.message}`)
     for (const key of this.#ports.openProblems())
       if (key.startsWith('backup-') && !open.some((one) => keyOf(one) === key))
