@@ -193,7 +193,7 @@ describe.each(
   campaignTest('a continuous backup that cannot be written is a finding', async () => {
     const backup = { host: 'worker', directory: join(world.directory, 'backup.key/below'), continuous: true }
     editInventory(world.lab.inventory, ['clusters', 'demo', 'backup'], backup)
-    expect(await codes()).toEqual(['backup-lags'])
+    expect(await codes()).toEqual(['backup-destination-unreadable'])
   })
 
   campaignTest('behind a load balancer, backups work and maintenance is refused', async () => {

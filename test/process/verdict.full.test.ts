@@ -1,4 +1,5 @@
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals'
 import type { Etcd3 } from 'etcd3'
@@ -12,6 +13,8 @@ import { allKeysOf, otherClient } from '../support/keys.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { setBackup } from '../support/object-store.ts'
 import { until } from '../support/until.ts'
+import { editInventory } from '../support/managed.ts'
+import { whyNoHostsLab } from '../../lab/hosts/requirements.ts'
 
 /** The verdict, and the worker's watch, on a real etcd with two destinations and without Temporal. */
 let at: LabActions
@@ -212,6 +215,29 @@ test.each([
     expect(told.join()).toMatch(/Take a new backup/)
   },
 )
+
+const withMounts = whyNoHostsLab() === undefined ? test : test.skip
+
+withMounts('changes are not stored on a disk that has only the space that etcd needs', async () => {
+  useNewDestinations(true)
+  const disk = join(at.root, 'small')
+  mkdirSync(disk)
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=300m', 'small', disk])
+  const original = readFileSync(at.lab.inventory, 'utf8')
+  try {
+    editInventory(at.lab.inventory, ['hosts', 'h3', 'etcd', 'dataDir'], join(disk, 'etcd'))
+    editInventory(at.lab.inventory, ['clusters', 'demo', 'backup', 'places', 'far', 'directory'], disk)
+    follower = startFollower(at)
+    await follower.untilWhole()
+    await client.put('room').value('x')
+    await follower.untilWhole(Date.now() + 2000)
+    await follower.stop()
+    expect(readdirSync(disk)).not.toContain('demo.changes')
+  } finally {
+    writeFileSync(at.lab.inventory, original)
+    execFileSync('umount', [disk])
+  }
+})
 
 /** Shifts this process's clock, but not that of the hosts. */
 const realNow = Date.now.bind(Date)

@@ -7,7 +7,7 @@ import { bucketsOf } from '../snapshots/bucket.ts'
 import type { DestinationContext } from '../snapshots/files.ts'
 import type { BackupManifest } from '../snapshots/manifest.ts'
 import { findBackups, knownDefect } from '../snapshots/store.ts'
-import { backupLocations } from '../snapshots/destinations.ts'
+import { type BackupLocation, backupLocations } from '../snapshots/destinations.ts'
 import { chainDestinations, mayContinue } from './chain.ts'
 import { DestinationKeeper } from './place-keeper.ts'
 import type { CompleteUntilTimes, ContinuousPorts } from '../../../engine/action/background.ts'
@@ -23,6 +23,14 @@ const behindMs = 60_000
 export interface BackupWatcher {
   readonly everyMs: number
   look(inventory: Inventory, cluster: Cluster, signal: AbortSignal): Promise<boolean>
+  /** Returns why a host has no room for more changes, or "". */
+  whyNoRoom(
+    inventory: Inventory,
+    cluster: Cluster,
+    place: BackupLocation,
+    bytes: number,
+    signal: AbortSignal,
+  ): Promise<string>
 }
 
 /** Runs a cluster's continuous backup, if it has one, until it leaves the inventory or the signal aborts. */
@@ -94,6 +102,8 @@ class Backup {
     const works = [...this.#keepers.values()].flatMap((keeper) => {
       if (!settings) return []
       const [{ place }, { storeEveryMs }] = [keeper, settings]
+      const whyNoRoom = (bytes: number) =>
+        this.#watcher.whyNoRoom(inventory, cluster, place, bytes, stopWriting.signal)
       const onBreak = (why: string) =>
         this.#ports.raise(
           `gap/${place.host}`,
@@ -101,7 +111,7 @@ class Backup {
         )
       const what = `Merging and pruning the changes of ${cluster.name} in ${place.host}`
       return [
-        keeper.keep({ cluster, etcd, context, signal, storeEveryMs, readTime, onBreak }),
+        keeper.keep({ cluster, etcd, context, signal, storeEveryMs, readTime, whyNoRoom, onBreak }),
         this.#repeat(signal, { problem: `upkeep/${place.host}`, what, everyMs: upkeepEveryMs }, async () => {
           if (!keeper.end || keeper.trouble !== '') return false
           await keeper.upkeep.run(context, cluster, place, keeper.end.chain, settings, this.#earlierMs())

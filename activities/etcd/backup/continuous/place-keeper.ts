@@ -3,7 +3,7 @@ import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../../../dsl/util/text.ts'
 import { ActionError } from '../../../common/failure.ts'
 import { encryption } from '../snapshots/age.ts'
-import { filesAt, type DestinationContext } from '../snapshots/files.ts'
+import { filesAt, type DestinationContext, type StoredFiles } from '../snapshots/files.ts'
 import type { BackupLocation } from '../snapshots/destinations.ts'
 import type { EtcdCluster } from '../../access/client/cluster.ts'
 import { HistoryCompacted, RevisionTooLarge } from '../../access/client/watch.ts'
@@ -15,6 +15,7 @@ import { readExportMarker } from '../snapshots/exported.ts'
 import { whyWithheld } from '../snapshots/unencrypted.ts'
 import { readChainEnd } from './chain-end.ts'
 import type { ClusterTime } from '../snapshots/clock.ts'
+import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
 
 export interface KeeperWorld {
   readonly cluster: Cluster
@@ -24,6 +25,8 @@ export interface KeeperWorld {
   readonly signal: AbortSignal
   readonly storeEveryMs: number
   readonly readTime: () => Promise<ClusterTime>
+  /** Returns why the destination's host has no room for that many bytes, or "". */
+  readonly whyNoRoom: (bytes: number) => Promise<string>
   /** Called with an explanation when the backup has missed changes. */
   readonly onBreak: (why: string) => void
 }
@@ -122,7 +125,7 @@ export class DestinationKeeper {
     const others = hosts.filter((other) => other !== host)
     return followMember({
       keyspace: (own) => world.etcd.endpoint(host).keyspace(own),
-      files,
+      files: isNoHost(this.place.host) ? files : withinRoom(files, world),
       encrypt: encryption(cluster),
       from: this.end,
       proof,
@@ -137,6 +140,25 @@ export class DestinationKeeper {
       signal,
     })
   }
+}
+
+/** One measurement of the free space allows this many bytes, for this long. */
+const allowance = { bytes: 32 * 2 ** 20, ms: 30_000 }
+
+/** Makes writes fail while they would take the space that etcd needs. */
+function withinRoom(files: StoredFiles, { whyNoRoom }: KeeperWorld): StoredFiles {
+  let left = { bytes: 0, untilMs: 0 }
+  const put: StoredFiles['put'] = async (path, content) => {
+    if (content.length > left.bytes || performance.now() > left.untilMs) {
+      const bytes = content.length + allowance.bytes
+      const why = await whyNoRoom(bytes)
+      if (why !== '') throw new ActionError(why)
+      left = { bytes, untilMs: performance.now() + allowance.ms }
+    }
+    left.bytes -= content.length
+    await files.put(path, content)
+  }
+  return { ...files, put }
 }
 
 class NoMemberServes extends ActionError {}

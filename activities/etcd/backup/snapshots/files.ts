@@ -107,9 +107,13 @@ export function hostFiles(host: RemoteHost, signal: AbortSignal): StoredFiles {
 
 /** Arguments: directory, name to start after. */
 const listScript = String.raw`
-[ -d "$1" ] || exit 0
-[ -r "$1" ] && [ -x "$1" ] || { echo 'permission denied' >&2; exit 1; }
-LC_ALL=C ls -- "$1" | LC_ALL=C awk -v after="x$2" '"x" $0 > after'
+existing=$1
+until [ -e "$existing" ]; do existing=$(dirname -- "$existing"); done
+[ -d "$existing" ] || { echo "$existing is not a directory" >&2; exit 1; }
+[ -x "$existing" ] || { echo "permission denied for $existing" >&2; exit 1; }
+[ "$existing" = "$1" ] || exit 0
+names=$(LC_ALL=C ls -- "$1") || exit 1
+printf '%s\n' "$names" | LC_ALL=C awk -v after="x$2" '"x" $0 > after'
 `
 
 /** Argument: path. Writes to a hidden temporary file first, so that `ls` never lists a partial file. */
@@ -122,7 +126,8 @@ cat >"$part" && commit "$part" "$1"
 
 /** Argument: directory, which is also removed if it ends up empty. Stdin: file names without a path. */
 const removeScript = String.raw`${durableFunctions}
-cd -- "$1" || exit 0
+[ -e "$1" ] || exit 0
+cd -- "$1" || exit 1
 xargs rm -f -- && { cd / && rmdir -- "$1" 2>/dev/null; flush_entry "$1"; }
 `
 

@@ -22,6 +22,7 @@ import { copyName, findThinnable, removeBackup } from '../history/removal.ts'
 import { directoryOf } from '../snapshots/files.ts'
 import { snapshotBytes } from '../snapshots/snapshot.ts'
 import type { Backup } from '../snapshots/store.ts'
+import type { BackupLocation } from '../snapshots/destinations.ts'
 
 export type BackedUpSize = Pick<EndpointStatus, 'dbSizeBytes' | 'dbInUseBytes'>
 
@@ -35,6 +36,8 @@ export interface SpaceDemand {
   readonly host: string
   readonly directories: readonly string[]
   readonly size: BackedUpSize
+  /** Set for something other than a snapshot. */
+  readonly writes?: Pick<Need, 'bytes' | 'what'>
   /** A binary that must exist. */
   readonly program?: string
 }
@@ -95,7 +98,12 @@ async function measureDemand(
 ): Promise<readonly PlacedNeed[] | Answer> {
   const { host, directories, size, program } = demand
   const bytes = snapshotBytes(size.dbSizeBytes)
-  const needs = directories.map((directory) => ({ directory, bytes, what: `a snapshot in ${directory}` }))
+  const needs = directories.map((directory) => ({
+    directory,
+    bytes,
+    what: `a snapshot in ${directory}`,
+    ...demand.writes,
+  }))
   if (host === workersMachine) return measureOnWorker(needs, size)
   const measured = await attempt(async () =>
     measureRoom(scope.context.host(host), [...needs, ...(await findReserves(scope, demand))], program),
@@ -121,6 +129,22 @@ async function measureOnWorker(needs: readonly Need[], size: BackedUpSize) {
 export async function hasBackupRoom(scope: ClusterScope, demand: SpaceDemand): Promise<Answer> {
   const placed = await measureDemand(scope, demand)
   return 'is' in placed ? placed : judgeRoom(demand.host, placed)
+}
+
+/** Returns why storing more changes would take the space that etcd needs, or "". An unknown size does not stop them. */
+export async function whyNoRoomForChanges(
+  scope: ClusterScope,
+  { host, directory }: BackupLocation,
+  bytes: number,
+): Promise<string> {
+  const { context, cluster } = scope
+  const asked = Object.values(cluster.members).map((member) =>
+    context.cluster(cluster.name).endpoint(member).status({ signal: context.signal }),
+  )
+  const size = await Promise.any(asked).catch(() => undefined)
+  const writes = { bytes, what: 'the continuous backup' }
+  const room = size && (await hasBackupRoom(scope, { host, directories: [directory], size, writes }))
+  return room?.is === 'no' ? room.why : ''
 }
 
 /** Makes room for the backup of one step by removing older ones. */

@@ -38,11 +38,13 @@ export function judgeDestinations(
     return { name, state, takenAt: newest?.manifest.takenAt ?? '' }
   }
   const problems: BackupProblem[] = []
+  const hasBegun = holdings.chains.length > 0
   const chains = judgeChains(
     named.filter(({ host }) => !holdings.silent.includes(host)),
     circumstances,
     source,
     point,
+    hasBegun,
   )
   const destinations = named.map((place) => {
     const held = own.filter((one) => isIn(one, place))
@@ -86,6 +88,7 @@ function judgeChains(
   { cluster, now, isServing }: Circumstances,
   source: Backup | undefined,
   point: LatestPoint | undefined,
+  hasBegun: boolean,
 ): readonly BackupProblem[] {
   const { continuous } = cluster.backup ?? {}
   if (!continuous) return []
@@ -112,9 +115,10 @@ function judgeChains(
       ? `is only complete up to ${new Date(wholeMs).toISOString()}`
       : 'has no changes after the newest snapshot'
     const message = `The continuous backup in ${destination} ${state}. Check that a worker is running and can write there. Its log has the reason.`
+    // Without a permanent worker, no changes were ever stored, and the snapshots are all that is expected.
     return backupProblem('backup-lags', message, {
       destination,
-      isDecisive: (point?.untilMs ?? dueMs) < dueMs,
+      isDecisive: hasBegun && (point?.untilMs ?? dueMs) < dueMs,
     })
   })
 }

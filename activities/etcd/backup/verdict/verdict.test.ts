@@ -91,7 +91,12 @@ test.each<[string, object, string]>([
   ],
   ['a lag of a minute', { laterMs: 55_000 }, 'yes'],
   ['a longer lag', { laterMs: 75_000 }, 'doubt backup-lags'],
-  ['that lag in an outage', { laterMs: 75_000, isServing: false }, 'yes'],
+  [
+    'a continuous backup that no worker has run',
+    { laterMs: 75_000, holdings: { chains: [] } },
+    'yes backup-lags',
+  ],
+  ['a lag in an outage', { laterMs: 75_000, isServing: false }, 'yes'],
   [
     'no key',
     { manifest: { recipients: ['age1'] }, undecryptable: new Map([['age1', 'No.']]) },

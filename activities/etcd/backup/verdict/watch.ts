@@ -15,6 +15,7 @@ import { newestUsable } from '../snapshots/view.ts'
 import { askIfServing, assessBackups, createBackupContext } from './assess.ts'
 import { checkableSegments, checkableSnapshots, Rereader } from './reread.ts'
 import { isAhead } from './verdict.ts'
+import { whyNoRoomForChanges } from '../take/room.ts'
 
 /** Keeps a cluster's backups whole, and runs its continuous backup if it has one. */
 export const keepBackups = (name: string, ports: ContinuousPorts, everyMs = 90_000): Promise<void> =>
@@ -80,6 +81,11 @@ class BackupWatch implements BackupWatcher {
     return !(await this.#reread(scope, holdings))
   }
 
+  async whyNoRoom(...[inventory, cluster, place, bytes, signal]: Parameters<BackupWatcher['whyNoRoom']>) {
+    const context = await createBackupContext(this.#ports.environment, inventory, signal)
+    return whyNoRoomForChanges({ cluster, context }, place, bytes)
+  }
+
   #assess({ cluster, context }: ClusterScope) {
     const late = () => new ActionError(`The backups were not listed within ${listingMs / 1000} s.`)
     const assess = async (signal: AbortSignal) => {
@@ -107,7 +113,11 @@ class BackupWatch implements BackupWatcher {
   async #mend(scope: ClusterScope, problems: readonly BackupProblem[]): Promise<void> {
     const due = problems.find(({ needsBackup }) => needsBackup)
     if (!due) this.#asked = { times: 0, nextMs: 0 }
-    if (!due || performance.now() < this.#asked.nextMs || !(await askIfServing(scope))) return
+    // If a new backup has only one copy too, there is no second machine.
+    const isFutile =
+      this.#asked.times > 0 &&
+      problems.every(({ code, needsBackup }) => !needsBackup || code === 'backup-single-copy')
+    if (!due || isFutile || performance.now() < this.#asked.nextMs || !(await askIfServing(scope))) return
     if (!(await this.#ports.takeSnapshot(`the backups are not whole (${due.code})`))) return
     const { times } = this.#asked
     this.#asked = {
