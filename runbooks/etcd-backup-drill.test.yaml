@@ -7,6 +7,7 @@ given:
     backups: [{ host: host-2, path: /backups/b1, sha256: ab12, takenAt: '2025-12-31T12:00:00Z', state: sound }]
     continuous: false
     skipped: []
+    backupVerdict: { summary: Yes. }
     unknown: []
   snapshot.distribute: { paths: { host-4: /var/tmp/b1 }, sha256: ab12, unknown: [], backups: [] }
   backup.drill:
@@ -59,7 +60,10 @@ tests:
     expect: { end: rolledBack, message: A piece is damaged }
 
   - name: a damaged newest backup fails the drill, which says what it could restore
-    given: { backup.list: { skipped: [b2 is damaged.], newest: { takenAt: '2025-12-31T12:00:00Z' } } }
+    given:
+      backup.list:
+        skipped: [b2 is damaged.]
+        newest: { host: host-2, path: /backups/b1, takenAt: '2025-12-31T12:00:00Z' }
     expect:
       end: rolledBack
       message: b2 is damaged. The drill restored /backups/b1 on host-2 instead, which has the writes up to 2025-12-31T12

@@ -19,6 +19,8 @@ given:
     copies: []
     missed: []
   backup.list:
+    count: 2
+    backupVerdict: { summary: Yes. }
     backups:
       - { path: /srv/etcd/demo/0001, sha256: aa11, state: sound }
       - { path: /srv/etcd/demo/0000, sha256: bb22, state: sound }

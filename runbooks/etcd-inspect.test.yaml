@@ -13,6 +13,7 @@ given:
     runbooks: [etcd-start-members]
     next: { runbook: etcd-start-members }
     warnings: []
+    backupVerdict: { summary: Yes. }
     findings: []
     history: { copies: [] }
 

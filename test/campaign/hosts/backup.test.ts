@@ -67,14 +67,15 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     ).toBe('0\n')
   })
 
-  test('a drill skips a corrupt backup, and fails if that backup is requested', async () => {
+  test('a drill fails if it skips a corrupt backup, and if that backup is requested', async () => {
     const { outputs: second } = await (await run('etcd-backup')).result()
     await sh(
       'h4',
       `printf 'not the backup' | dd of=${textOf(second['path'])} bs=1 seek=5000 conv=notrunc 2>/dev/null`,
     )
-    const { outputs } = await (await run('etcd-backup-drill', { host: 'h4' })).result()
-    expect(outputs['path']).not.toBe(second['path'])
+    expect(await failureMessage(await run('etcd-backup-drill', { host: 'h4' }))).toMatch(
+      /The newest backup is damaged.*The drill restored \S+ on h4 instead/s,
+    )
     const broken = await run('etcd-backup-drill', {
       host: 'h4',
       backupHost: 'h4',

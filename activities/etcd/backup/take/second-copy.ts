@@ -48,22 +48,37 @@ export class Machines {
 
   /**
    * Yields the default locations on machines other than that of `taker`: those on `hosts`, prompt ones first, and then
-   * the worker's. Adds the reasons for skipping the others to `skipped`.
+   * the worker's. Other containers on its machine come last. Adds the reasons for skipping the others to `skipped`.
    */
   async *besides(taker: string, hosts: readonly string[], skipped: string[]): AsyncIterable<BackupLocation> {
     const { cluster, context } = this.#scope
     const [first, prompt] = await Promise.all([this.#asked.get(taker), this.responding()])
     const isSame = (machine: string) => first !== undefined && 'value' in first && first.value === machine
     const sorted = hosts.toSorted((a, b) => Number(prompt.includes(b)) - Number(prompt.includes(a)))
+    const neighbors: string[] = []
     for (const host of sorted.filter((one) => one !== taker)) {
       const answer = await this.#asked.get(host)
       if (answer && 'why' in answer) skipped.push(answer.why)
-      else if (answer && isSame(answer.value)) skipped.push(`${host} is the same machine as ${taker}.`)
-      else yield defaultLocation(cluster, context.host(host))
+      else if (!answer || !isSame(answer.value)) yield defaultLocation(cluster, context.host(host))
+      else if (
+        context.host(host).address !== context.host(taker).address &&
+        !(await this.#sharesFiles(host, taker))
+      )
+        neighbors.push(host)
+      else skipped.push(`${host} is the same machine as ${taker}.`)
     }
     const own = await readFile(bootIdFile, 'utf8').catch(() => hostname())
     if (isSame(own.trim())) skipped.push(`The worker runs on the same machine as ${taker}.`)
     else yield* workerLocation(context)
+    yield* neighbors.map((host) => defaultLocation(cluster, context.host(host)))
+  }
+
+  /** Tells two addresses of one host from two containers, whose root directories differ. */
+  async #sharesFiles(...hosts: readonly [string, string]): Promise<boolean> {
+    const ask = (host: string) =>
+      attempt(() => readOutput(this.#scope.context.host(host), 'The root directory', 'stat -c %d:%i /', []))
+    const [one, other] = await Promise.all(hosts.map(ask))
+    return !one || !other || 'why' in one || 'why' in other || one.value === other.value
   }
 }
 
