@@ -92,7 +92,7 @@ tests:
     decide: [approve]
     expect:
       end: rolledBack
-      message: '/has had quorum since.*50 later entries/'
+      message: '/has changed since.*50 later entries/'
       includes:
         [
           recover.recheck:

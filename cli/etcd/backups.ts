@@ -81,7 +81,13 @@ if a destination is unreachable or a backup is broken.`,
       )
       const { furtherProblems } = await import('../../views/backup-verdict.ts')
       const { timelineLines } = await import('../../views/timelines.ts')
-      for (const { cluster, latest, timelines } of clusters) {
+      for (const { cluster, latest, timelines, stopped } of clusters) {
+        for (const { host, path, revision, takenAt } of stopped)
+          terminal.out(
+            plainLine(
+              `${cluster} was stopped at revision ${revision} (${takenAt}). To restore that state, name ${path} on ${host}.`,
+            ),
+          )
         if (latest || timelines.length > 1)
           for (const line of ['', ...timelineLines(cluster, timelines)]) terminal.out(alignedLine(line))
         if (!latest) continue

@@ -10,10 +10,13 @@ import { restorableRanges } from '../../activities/etcd/backup/continuous/ranges
 import { timelineViews } from '../../activities/etcd/backup/continuous/timelines.ts'
 import { whyUndecryptable } from '../../activities/etcd/backup/snapshots/age.ts'
 import { readRepository } from '../../activities/etcd/backup/snapshots/repository.ts'
-import { describeBackups, newestUsable } from '../../activities/etcd/backup/snapshots/view.ts'
+import { describeBackups, newestUsable, viewOf } from '../../activities/etcd/backup/snapshots/view.ts'
 import { assessBackups, createBackupContext } from '../../activities/etcd/backup/verdict/assess.ts'
 import { verifySegments } from '../../activities/etcd/backup/verdict/reread.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { hostsOf } from '../../activities/etcd/access/client/pool.ts'
+import { stoppedLocation } from '../../activities/etcd/backup/snapshots/destinations.ts'
+import { findBackups, knownDefect } from '../../activities/etcd/backup/snapshots/store.ts'
 
 /** Queries the clusters' backup destinations from this machine. */
 export async function readBackups(
@@ -41,6 +44,12 @@ export async function readBackups(
 /** `latest` is null if there is no continuous backup or no snapshot. */
 async function readCluster(scope: ClusterScope, verify: boolean) {
   const { context, cluster } = scope
+  const hosts = cluster.managed ? [] : hostsOf(cluster)
+  const stopping = findBackups(
+    context,
+    cluster.name,
+    hosts.map((host) => stoppedLocation(context.host(host))),
+  )
   const { found, backups } = await describeBackups(
     context,
     await readRepository(context, cluster),
@@ -72,6 +81,7 @@ async function readCluster(scope: ClusterScope, verify: boolean) {
     cluster: cluster.name,
     verdict,
     backups,
+    stopped: (await stopping).backups.map((one) => viewOf(one, found.lineage, knownDefect(one) || undefined)),
     latest: latest ?? null,
     timelines: timelineViews(found, restorableRanges(holdings, circumstances.now.ms)),
     unknown: [...holdings.unknown, ...problems, ...new Set(locked.filter((why) => why !== undefined))],

@@ -174,7 +174,7 @@ steps:
     assert:
       - that: steps.meanwhile.problems.size() == 0
         else: >-
-          ${{ inputs.cluster }} has had quorum since approval was requested, so more data could be lost than the request
+          ${{ inputs.cluster }} has changed since approval was requested, so more data could be lost than the request
           stated: ${{ steps.meanwhile.problems.join(' ') }} Run etcd-inspect.
 outputs:
   choice: ${{ vars.choice }}

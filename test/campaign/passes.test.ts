@@ -140,7 +140,7 @@ campaignTest('and after a yes, if the cluster has served meanwhile', async () =>
   }
   expect((await cost('etcd-recover', { way: 'snapshot' }, { answer })).end).toMatchObject({
     kind: 'rolledBack',
-    failure: { message: expect.stringMatching(/has had quorum since.*newer entries/) },
+    failure: { message: expect.stringMatching(/has changed since.*newer entries/) },
     tally: { done: [] },
   })
 })

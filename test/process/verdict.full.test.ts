@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals'
 import type { Etcd3 } from 'etcd3'
@@ -282,6 +291,25 @@ test("times are refused while the worker's clock differs from the members', but 
   jest.restoreAllMocks()
   await expect(valueAt(time)).rejects.toThrow(/A clock was wrong/)
   expect((await verdictNow()).restorable?.revision).toBe(Number(header.revision))
+})
+
+test('a recovery records the damage that it finds, and notices a newer backup that was out of reach', async () => {
+  useNewDestinations(false)
+  const [older, newest] = [await backUp(), await backUp()]
+  const [near = '', far = ''] = vaults
+  damage(join(near, newest))
+  renameSync(far, `${far}.off`)
+  writeFileSync(far, '')
+  const survey = await at.act('recover.survey')
+  expect([basename(survey['newestBackup'].path), survey['unlisted']]).toEqual([older, ['h3']])
+  expect(inShort(await verdictNow())).toContain('backup-damaged h2')
+  const choice = await at.act('recover.choose', { survey, way: 'snapshot', over: true })
+  const recheck = async () =>
+    (await at.act('recover.recheck', { hosts: [], clusterId: '', knownIndex: 0, choice }))['problems']
+  expect(await recheck()).toEqual([])
+  rmSync(far)
+  renameSync(`${far}.off`, far)
+  expect(await recheck()).toEqual([expect.stringMatching(/^h3 can be reached again/)])
 })
 
 test('the backup knows the owner once no host does', async () => {

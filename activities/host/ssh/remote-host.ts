@@ -20,7 +20,7 @@ export interface RemoteHost {
   job(key: string, command: RemoteCommand, options?: JobOptions): Promise<Exited>
   /** Set only during planning: records the data that would be sent to this host and stops the action. */
   readonly refuseTransfer?: (what: string) => never
-  /** Set only during planning: the real host, for commands that stream their output. */
+  /** Set if this wraps the real host, which commands that stream need. */
   readonly readFrom?: RemoteHost
 }
 

@@ -54,7 +54,7 @@ export function pipeTo(
   onStdout?: (chunk: Buffer) => void,
 ): Promise<Exited> {
   to.refuseTransfer?.(what)
-  return overSsh(to).send(write, { stdin: read(), signal, ...(onStdout && { onStdout }) })
+  return overSsh(to.readFrom ?? to).send(write, { stdin: read(), signal, ...(onStdout && { onStdout }) })
 }
 
 /** Connects from a host to a TCP port. This also runs during planning, so the caller must use it only for reads. */

@@ -17,6 +17,12 @@ export function ownDirectory(host: Pick<RemoteHost, 'workDir'>): string {
   return `${host.workDir}/backups`
 }
 
+/** Returns where a host keeps the snapshots of clusters that a run stopped. No recovery chooses them by itself. */
+export const stoppedLocation = (host: Pick<RemoteHost, 'name' | 'workDir'>): BackupLocation => ({
+  host: host.name,
+  directory: `${ownDirectory(host)}/stopped`,
+})
+
 /**
  * Returns a destination's directory on the destination's host. If the destination has no host, returns the directory on
  * each of `hosts`.

@@ -93,18 +93,23 @@ function judgeChains(
   const { continuous } = cluster.backup ?? {}
   if (!continuous) return []
   const dueMs = now.ms - idleEveryMs - continuous.storeEveryMs - graceMs
+  const after = source ? revisionOf(source.manifest) : 0
+  // Destinations can fill each other's gaps, but then the loss of any one of them would cost writes.
+  const hasWholeChain =
+    !point?.isCutShort &&
+    !!point?.chains.some(({ pieces }) => segmentsReach(pieces, after, now.ms).revision >= point.revision)
   return places.flatMap(({ host: destination, directory }) => {
     const chain = point?.chains.find(
       ({ place }) => place.host === destination && place.directory === directory,
     )
-    const reach = source && chain && segmentsReach(chain.pieces, revisionOf(source.manifest), now.ms)
+    const reach = source && chain && segmentsReach(chain.pieces, after, now.ms)
     const damaged = chain?.damaged.find(({ last }) => last > (reach?.revision ?? 0))
     const fault = damaged ? `the segment ${damaged.name} is damaged` : reach?.hole
     if (fault) {
       const message = `The continuous backup in ${destination} has a gap: ${fault}. ${takeBackupAdvice(cluster)}`
       return backupProblem('backup-gap', message, {
         destination,
-        isDecisive: point?.isCutShort === true,
+        isDecisive: !hasWholeChain,
         needsBackup: true,
       })
     }

@@ -2,7 +2,6 @@ import { z } from 'zod'
 import { defineAction } from '../../../engine/action/action.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { readRepository } from '../snapshots/repository.ts'
-import { withOpenedCensuses } from '../snapshots/sealed-census.ts'
 import { backupVerdict } from '../../../../views/backup-verdict.ts'
 import { describeBackups, backupView, forOutput } from '../snapshots/view.ts'
 import { assessBackups } from './assess.ts'
@@ -35,7 +34,7 @@ export const backupList = defineAction({
   timeoutMs: 30 * 60_000,
   run: async ({ cluster: name, verify, everyCopy }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const listed = await withOpenedCensuses(cluster, await readRepository(context, cluster))
+    const listed = await readRepository(context, cluster)
     const { found, backups, newest, unknown } = await describeBackups(context, listed, verify, { everyCopy })
     const { verdict } = await assessBackups({ context, cluster }, found)
     return {

@@ -134,7 +134,7 @@ class BackupWatch implements BackupWatcher {
     const listed = new Set([
       ...backups.map(({ host, path }) => `${host}:${path}`),
       ...illegible.map(({ host, path }) => `${host}:${path.replace(/\.json$/, '')}`),
-      ...checks.map(checkedCopy),
+      ...checks.filter(({ record }) => record.result === 'missing').map(checkedCopy),
     ])
     this.#newest = source && { ...source.manifest, copies: [`${source.host}:${source.path}`] }
     for (const { copies, clusterId, revision, takenAt } of expected.filter((one) => one !== undefined)) {

@@ -141,8 +141,16 @@ export function askingEachHostOnce(context: ActionContext): ActionContext {
       await test
       return real.exec(command)
     }
-    const { address, workDir, readFrom = real } = real
-    return { name, address, workDir, readFrom, exec, job: (...given) => real.job(...given) }
+    const { address, workDir, readFrom = real, refuseTransfer } = real
+    return {
+      name,
+      address,
+      workDir,
+      readFrom,
+      ...(refuseTransfer && { refuseTransfer }),
+      exec,
+      job: (...given) => real.job(...given),
+    }
   }
   return { ...context, host }
 }

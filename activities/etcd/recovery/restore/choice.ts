@@ -36,6 +36,8 @@ export const surveyed = fieldsFrom(
   'newestBackup',
   'point',
   'rejected',
+  'unlisted',
+  'backupVerdict',
   'timeline',
   'lineage',
   'conflicts',

@@ -191,7 +191,7 @@ function warningsOf(
         !planned &&
         survey.rejected.length > 0 &&
         'A newer backup cannot be used, so an older one will be restored. If you have another copy, reject and restore that.',
-      'a newer backup cannot be used.',
+      `a newer backup cannot be used.${survey.unlisted?.length ? ` ${survey.unlisted.join(', ')} cannot be reached, and may have an intact copy.` : ''}`,
     ),
     ...consequence(
       'warning',

@@ -1,12 +1,15 @@
 import { z } from 'zod'
-import { attempt } from '../../../common/failure.ts'
-import { memberOn } from '../../../common/look-up.ts'
+import { ActionError, attempt } from '../../../common/failure.ts'
+import { clusterNamed, memberOn } from '../../../common/look-up.ts'
 import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
 import { hasData, readDataDirectories } from '../../access/host/data-directories.ts'
 import { readWalSegment } from '../../access/host/wal-end.ts'
 import { etcdHost } from '../../access/host/etcd-host.ts'
 import { askStatus } from '../../backup/snapshots/member-status.ts'
-import { surveyed } from './choice.ts'
+import { recoveryChoice, surveyed } from './choice.ts'
+import { withinTime } from '../../../common/within-time.ts'
+import { type BackupLocation, backupLocations } from '../../backup/snapshots/destinations.ts'
+import { findBackups, knownDefect } from '../../backup/snapshots/store.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -14,12 +17,13 @@ const input = z.strictObject({
   clusterId: z.string().describe('The ID of the cluster, from recover.survey'),
   knownIndex: z.int().min(0).describe('The highest known Raft log index, from recover.survey'),
   logs: surveyed.shape.hosts.default([]).describe('The hosts in that survey, with the ends of their logs'),
+  choice: recoveryChoice.optional().describe('The output of recover.choose'),
 })
 
 export const recoverRecheck = defineAction({
   name: 'recover.recheck',
   title: 'check whether the cluster regained quorum',
-  doc: 'Checks for signs that a cluster has had quorum since recover.survey, which can happen while an approval is pending: a member that has a leader, or a log with newer committed entries or entries of a newer term. Does not read any database. Changes nothing.',
+  doc: 'Checks for signs that a cluster has had quorum since recover.survey, which can happen while an approval is pending: a member that has a leader, or a log with newer committed entries or entries of a newer term. Also looks for a newer backup where the survey could not. Does not read any database. Changes nothing.',
   effect: 'read',
   needs: ['api', 'host'],
   subject: ['cluster'],
@@ -31,14 +35,52 @@ export const recoverRecheck = defineAction({
   }),
   example: { cluster: 'demo', hosts: ['host-1'], clusterId: 'c1a5', knownIndex: 150 },
   run: async (asked, context) => {
-    const looks = await Promise.all(asked.hosts.map((host) => attempt(() => lookAt(context, asked, host))))
+    const [newer, looks] = await Promise.all([
+      findNewerBackup(context, asked),
+      Promise.all(asked.hosts.map((host) => attempt(() => lookAt(context, asked, host)))),
+    ])
     return {
-      problems: looks.flatMap((look) => ('value' in look ? (look.value.sign ?? []) : [])),
+      problems: looks.flatMap((look) => ('value' in look ? (look.value.sign ?? []) : [])).concat(newer),
       withData: looks.flatMap((look) => ('value' in look && look.value.hasData ? look.value.host : [])),
       unknown: looks.flatMap((look) => ('why' in look ? look.why : [])),
     }
   },
 })
+
+/** A host that is still off must not prolong the outage by more than this, and is not asked again at once. */
+const [patienceMs, leastWaitMs] = [3000, 10_000]
+
+/** Looks in the destinations that the survey could not read, unless an operator has chosen the backup. */
+async function findNewerBackup(context: ActionContext, { cluster: name, choice }: z.output<typeof input>) {
+  if (choice?.way !== 'snapshot' || choice.named || choice.planned) return []
+  const { unlisted = [], backupVerdict, newestBackup, rejected } = choice.survey
+  if (rejected.length === 0 && Date.now() - Date.parse(backupVerdict?.at ?? '') < leastWaitMs) return []
+  const places = backupLocations(clusterNamed(context.inventory, name), context).filter(({ host }) =>
+    unlisted.includes(host),
+  )
+  const late = () => new ActionError('It is still unreachable.')
+  const list = (place: BackupLocation) =>
+    attempt(() =>
+      withinTime(
+        { ms: patienceMs, signal: context.signal },
+        (signal) => findBackups({ ...context, signal }, name, [place]),
+        late,
+      ),
+    )
+  return (await Promise.all(places.map(list)))
+    .flatMap((found) => ('value' in found ? found.value.backups : []))
+    .filter(
+      (one) =>
+        knownDefect(one) === '' &&
+        one.manifest.clusterId === newestBackup.clusterId &&
+        one.manifest.revision > choice.revision,
+    )
+    .slice(0, 1)
+    .map(
+      ({ host, manifest }) =>
+        `${host} can be reached again, and has a newer backup at revision ${manifest.revision}.`,
+    )
+}
 
 async function lookAt(
   context: ActionContext,

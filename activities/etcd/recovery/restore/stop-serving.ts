@@ -11,7 +11,7 @@ import { keepSnapshot } from '../../backup/snapshots/keep-snapshot.ts'
 import { backupSource, canTakeOn, recipientsValid } from '../../backup/take/preconditions.ts'
 import { tagOf, takeSnapshot } from '../../backup/snapshots/snapshot.ts'
 import { findBackups } from '../../backup/snapshots/store.ts'
-import { ownDirectory } from '../../backup/snapshots/destinations.ts'
+import { stoppedLocation } from '../../backup/snapshots/destinations.ts'
 import type { EndpointStatus } from '../../access/client/answers.ts'
 import { compareHashes } from '../../access/client/compare-hashes.ts'
 import { asEtcdError, EtcdError } from '../../access/client/errors.ts'
@@ -81,7 +81,7 @@ export const serviceStopServing = defineAction({
   },
 })
 
-const placeOn = ({ name, remote }: EtcdHost) => ({ host: name, directory: `${ownDirectory(remote)}/stopped` })
+const placeOn = ({ remote }: EtcdHost) => stoppedLocation(remote)
 
 interface Serving {
   readonly host: EtcdHost

@@ -107,6 +107,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     lineage: kept.lineage,
     backups: [...backups],
     ...(kept.backupVerdict && { backupVerdict: kept.backupVerdict }),
+    unlisted: [...kept.unreadHosts],
     newestBackup,
     point,
     claimedRevision,

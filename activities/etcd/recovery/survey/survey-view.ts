@@ -154,6 +154,7 @@ export const survey = z.strictObject({
   unmounted: z.array(text).default([]).describe('Hosts of members whose data disk is not mounted'),
   startable: z.array(text).describe('Hosts of stopped members that still have their data and can be started'),
   backups: z.array(backupView).describe('The newest 200 backups, newest first'),
+  unlisted: z.array(text).optional().describe('The hosts and buckets whose backups could not be read'),
   backupVerdict: backupVerdict.optional().describe('Whether the cluster could be recovered from its backups'),
   timeline: text
     .default('')
