@@ -221,7 +221,7 @@ test.each([
       'a new backup',
       () => verdicts.at(-1)?.answer === 'yes' && verdicts.at(-1)?.restorable?.path !== before,
     )
-    expect(told.join()).toMatch(/Take a new backup/)
+    expect(told.join()).toMatch(/take a new backup/)
   },
 )
 

@@ -9,4 +9,4 @@ export const backupProblem = (
 ): BackupProblem => ({ code, destination: '', message, isDecisive: true, needsBackup: false, ...facts })
 
 export const takeBackupAdvice = ({ name }: Pick<Cluster, 'name'>): string =>
-  `Take a new backup with ${commandText({ runbook: 'etcd-backup', cluster: name, inputs: {} })}.`
+  `If the cluster is serving, take a new backup with ${commandText({ runbook: 'etcd-backup', cluster: name, inputs: {} })}.`

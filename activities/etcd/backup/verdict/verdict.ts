@@ -186,7 +186,9 @@ function judgeCopies(
   return [
     backupProblem(
       'backup-single-copy',
-      `The newest backup is only on ${host}, and would be lost with it. ${next}`,
+      silent.length > 0
+        ? `The only copy of the newest backup that can be reached is on ${host}. ${next}`
+        : `The only intact copy of the newest backup is on ${host}, and would be lost with it. ${next}`,
       { destination: host, needsBackup },
     ),
   ]

@@ -136,7 +136,9 @@ class BackupWatch implements BackupWatcher {
       ...illegible.map(({ host, path }) => `${host}:${path.replace(/\.json$/, '')}`),
       ...checks.filter(({ record }) => record.result === 'missing').map(checkedCopy),
     ])
-    this.#newest = source && { ...source.manifest, copies: [`${source.host}:${source.path}`] }
+    // It is kept until its loss is recorded, which can fail.
+    if (source && !(this.#newest && isAhead(this.#newest, source, lineage)))
+      this.#newest = { ...source.manifest, copies: [`${source.host}:${source.path}`] }
     for (const { copies, clusterId, revision, takenAt } of expected.filter((one) => one !== undefined)) {
       const held = { clusterId, revision, takenAt }
       if (lineage.ownershipOf(held) !== 'own' || !isAhead(held, source, lineage)) continue

@@ -2,7 +2,7 @@ import { otherWay, type RecoveryChoice } from './choice.ts'
 import { listed } from '../../../../dsl/util/near.ts'
 import { ledUntil } from '../../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../../common/consequence-schema.ts'
-import { isBehind, isCutShort, type RecoveryFigures, type RecoveryQuestion } from './figures.ts'
+import { chosenBackup, isBehind, isCutShort, type RecoveryFigures, type RecoveryQuestion } from './figures.ts'
 import { consequencesForLeases } from './lease-consequences.ts'
 import { endpointConsequences } from '../../applications/clients/endpoints.ts'
 
@@ -156,11 +156,13 @@ function proposalOf({ choice }: RecoveryQuestion, { point }: RecoveryFigures): s
 }
 
 function warningsOf(
-  { choice, sent, snapshot, refusesLogin }: RecoveryQuestion,
+  { choice, plan, sent, snapshot, refusesLogin }: RecoveryQuestion,
   { warning, point }: RecoveryFigures,
 ) {
   const { way, survey, planned, named } = choice
   const isOvertaken = isCutShort(choice, point) && survey.survivor.revision > point.revision
+  const { restorable, problems = [] } = survey.backupVerdict ?? {}
+  const reached = problems.some(({ code }) => code === 'backup-unconfirmed') ? 0 : (restorable?.revision ?? 0)
   return [
     ...consequence('warning', 'foreign-backup', warning, "maybe another cluster's backup."),
     ...consequence(
@@ -204,6 +206,15 @@ function warningsOf(
           : survey.recommend === 'snapshot' &&
             `The backups reach revision ${survey.snapshot.revision}. The writes up to there that ${choice.host} lacks will be lost.`),
       'the backup may be newer.',
+    ),
+    ...consequence(
+      'warning',
+      'backup-may-be-newer',
+      way === 'snapshot' &&
+        named &&
+        (chosenBackup(choice, plan)?.revision ?? Infinity) < reached &&
+        `The backups reach revision ${reached}, which is newer than this snapshot. Without snapshotPath, the newest state is restored.`,
+      'the backups have newer data.',
     ),
     ...consequence(
       'warning',
