@@ -96,7 +96,12 @@ tests:
       includes:
         [
           recover.recheck:
-            { hosts: [host-1, host-2], knownIndex: 150, logs: [{ host: host-1, term: 7 }, {}, {}, {}, {}] },
+            {
+              choice: { way: snapshot },
+              hosts: [host-1, host-2],
+              knownIndex: 150,
+              logs: [{ host: host-1, term: 7 }, {}, {}, {}, {}],
+            },
         ]
       never: [service.stop, service.disable]
 

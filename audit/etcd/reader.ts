@@ -13,7 +13,8 @@ export const etcdReader: RunReader = {
   quorumIn: quorumStateIn,
   releasedRecoveries: /^(etcd-recover|etcd-restore-|kubernetes-restore)/,
   changesMembers: /^(service\.start|etcd\.member\.)/,
-  showsChange: (action, { problems }) => action === 'recover.recheck' && recordsIn(problems).length > 0,
+  showsChange: (action, { problems, hasNewerBackup }) =>
+    action === 'recover.recheck' && recordsIn(problems).length > Number(hasNewerBackup === true),
   membersWithoutQuorum(action, output) {
     const survey = lostSurveyIn(action, output)
     return survey && surveyedMembers(survey)

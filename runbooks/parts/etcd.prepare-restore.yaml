@@ -169,6 +169,7 @@ steps:
       clusterId: ${{ vars.since.clusterId }}
       knownIndex: ${{ vars.since.knownIndex }}
       logs: ${{ vars.since.hosts }}
+      choice: ${{ vars.choice }}
   - name: the approval is still valid
     onFailure: rollback
     assert:

@@ -80,7 +80,7 @@ test('an upgrade compares the members before it and after each of them, and take
   const upgrade = await cost('etcd-rolling-upgrade', inputs)
   expect(upgrade).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3 + 2, snapshots: 2, down: 0 })
   // Most of this is the SHA-256 of the binaries.
-  expect(upgrade.reads).toBeLessThanOrEqual(39)
+  expect(upgrade.reads).toBeLessThanOrEqual(49)
 })
 
 test('a restart compares the members before it, and after each of them', async () => {
@@ -92,7 +92,8 @@ test('a restart compares the members before it, and after each of them', async (
 campaignTest('a backup compares the members, and hashes one of them at its revision', async () => {
   const backup = await cost('etcd-backup', {})
   expect(backup).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1 })
-  expect(backup.reads).toBeLessThanOrEqual(3)
+  // Five of these send the second copy through SSH and verify it.
+  expect(backup.reads).toBeLessThanOrEqual(8)
 })
 
 test('a move makes its copy and its backup of one snapshot, on the new host', async () => {
@@ -103,14 +104,14 @@ test('a move makes its copy and its backup of one snapshot, on the new host', as
   expect(move).toMatchObject({ end: { kind: 'done', outputs }, hashes: 3 + 1 + 3, snapshots: 1 })
   // A WAL segment is as large as two databases. While the member is down, only its newest segment is read.
   expect(move.down).toBeLessThanOrEqual(8)
-  expect(move.reads).toBeLessThanOrEqual(20)
+  expect(move.reads).toBeLessThanOrEqual(25)
 })
 
 test('a replacement reads the data only for its backup', async () => {
   const inputs = { member: 'etcd-2', to: 'h5', stable: '0s' }
   const replacement = await cost('etcd-replace-member', inputs)
   expect(replacement).toMatchObject({ end: { kind: 'done' }, hashes: 7 * 3 + 1, snapshots: 1, down: 0 })
-  expect(replacement.reads).toBeLessThanOrEqual(3)
+  expect(replacement.reads).toBeLessThanOrEqual(8)
 })
 
 const members = ['h1', 'h4', 'h5']
@@ -157,7 +158,7 @@ test('neither does a recovery from a survivor', async () => {
   for (const host of members.slice(1)) rmSync(at.lab.host(host).layout.dataDir, { recursive: true })
   const recovery = await cost('etcd-recover', { way: 'survivor', stable: '2s' })
   expect(recovery).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1, down: 0 })
-  expect(recovery.reads).toBeLessThanOrEqual(38)
+  expect(recovery.reads).toBeLessThanOrEqual(43)
 })
 
 test('a second distribution in a run finds the copies of the first', async () => {

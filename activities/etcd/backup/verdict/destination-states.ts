@@ -103,7 +103,9 @@ function judgeChains(
       ({ place }) => place.host === destination && place.directory === directory,
     )
     const reach = source && chain && segmentsReach(chain.pieces, after, now.ms)
-    const damaged = chain?.damaged.find(({ last }) => last > (reach?.revision ?? 0))
+    const damaged = chain?.damaged.find(
+      ({ first, last }) => reach && first <= reach.revision + 1 && last > reach.revision,
+    )
     const fault = damaged ? `the segment ${damaged.name} is damaged` : reach?.hole
     if (fault) {
       const message = `The continuous backup in ${destination} has a gap: ${fault}. ${takeBackupAdvice(cluster)}`

@@ -22,7 +22,7 @@ const input = z.strictObject({
 
 export const recoverRecheck = defineAction({
   name: 'recover.recheck',
-  title: 'check whether the cluster regained quorum',
+  title: 'check whether the approval still holds',
   doc: 'Checks for signs that a cluster has had quorum since recover.survey, which can happen while an approval is pending: a member that has a leader, or a log with newer committed entries or entries of a newer term. Also looks for a newer backup where the survey could not. Does not read any database. Changes nothing.',
   effect: 'read',
   needs: ['api', 'host'],
@@ -30,6 +30,7 @@ export const recoverRecheck = defineAction({
   input,
   output: z.strictObject({
     problems: z.array(z.string()).describe('The signs found'),
+    hasNewerBackup: z.boolean().default(false).describe('True if the last sign is a newer backup'),
     withData: z.array(z.string()).describe('The hosts that currently have data from any cluster'),
     unknown: z.array(z.string()).describe('Reasons why a host or a log could not be read'),
   }),
@@ -41,6 +42,7 @@ export const recoverRecheck = defineAction({
     ])
     return {
       problems: looks.flatMap((look) => ('value' in look ? (look.value.sign ?? []) : [])).concat(newer),
+      hasNewerBackup: newer.length > 0,
       withData: looks.flatMap((look) => ('value' in look && look.value.hasData ? look.value.host : [])),
       unknown: looks.flatMap((look) => ('why' in look ? look.why : [])),
     }
