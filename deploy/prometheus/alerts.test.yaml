@@ -274,7 +274,7 @@ tests:
       - expr: *firing
         eval_time: 2h
         exp_samples:
-          - { labels: '{alertname="QuorateRecoveryInDoubt", cluster="prod", severity="critical"}', value: 1 }
+          - { labels: '{alertname="QuorateRecoveryInDoubt", cluster="prod", severity="warning"}', value: 1 }
           - {
               labels: '{alertname="QuorateDestinationBehind", cluster="test", place="@offsite", severity="warning"}',
               value: 1,

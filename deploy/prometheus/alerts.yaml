@@ -99,7 +99,7 @@ groups:
       - alert: QuorateRecoveryInDoubt
         expr: min by (cluster) (quorate_cluster_recoverable{answer="yes"}) == 0
         for: 15m
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
           summary: The backups of {{ $labels.cluster }} may not be enough to recover it.
           action: Run `quorate backups {{ $labels.cluster }}`, which says why.

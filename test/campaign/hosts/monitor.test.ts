@@ -92,9 +92,10 @@ const promtool = (argv: readonly string[], input = '') => {
         const answer = await fetch(`http://127.0.0.1:${ports[2]}/api/v1/alerts`).catch(() => undefined)
         if (!answer?.ok) return false
         const { data } = (await answer.json()) as { data: { alerts: { labels: { alertname: string } }[] } }
-        firing = [
-          ...new Set(data.alerts.map(({ labels }) => labels.alertname.replace('Quorate', ''))),
-        ].toSorted()
+        firing = [...new Set(data.alerts.map(({ labels }) => labels.alertname.replace('Quorate', '')))]
+          // These follow the worker's next look at the backups, which has its own check below.
+          .filter((name) => !['RecoveryInDoubt', 'DestinationBehind'].includes(name))
+          .toSorted()
         return firing.join() === names.toSorted().join()
       }
       await until('the alerts', matches, 90_000, 500).catch(() => undefined)
@@ -233,6 +234,9 @@ const promtool = (argv: readonly string[], input = '') => {
       for (let times = 0; times < 3; times++)
         await (await world.start('etcd-inspect', { cluster: world.lab.cluster })).result()
       await untilFiring('RunFailed', 'SshFails')
+      const isInDoubt = async () =>
+        /^quorate_cluster_recoverable\{.*"doubt"\} 1$/m.test((await pageOf(world, '/metrics')).text)
+      await until('the verdict to be in doubt', isInDoubt, 150_000, 1000)
       const { code, notOk } = await doctor()
       expect(code).toBe(1)
       expect(notOk).toContainEqual(
