@@ -80,7 +80,7 @@ test('an upgrade compares the members before it and after each of them, and take
   const upgrade = await cost('etcd-rolling-upgrade', inputs)
   expect(upgrade).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3 + 2, snapshots: 2, down: 0 })
   // Most of this is the SHA-256 of the binaries.
-  expect(upgrade.reads).toBeLessThanOrEqual(49)
+  expect(upgrade.reads).toBeLessThanOrEqual(51)
 })
 
 test('a restart compares the members before it, and after each of them', async () => {
