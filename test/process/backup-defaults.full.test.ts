@@ -220,7 +220,9 @@ test('with recipients, manifests name no keys, and leftover snapshots are encryp
   const { manifest } = await at.act('etcd.backup')
   expect([paths.h2, survivor(key)].map(fs.existsSync)).toEqual([true, true])
   expect(fs.readFileSync(manifest, 'utf8')).not.toContain('secret-name')
-  expect(JSON.stringify((await at.act('backup.list'))['newest'])).toMatch(
+  // An output goes into the audit log, so only a recovery, which shows the names, decrypts them.
+  expect(JSON.stringify((await at.act('backup.list'))['newest'])).not.toContain('secret-name')
+  expect(JSON.stringify((await at.act('recover.survey'))['newestBackup'])).toMatch(
     /"encrypted":true.*secret-name|secret-name.*"encrypted":true/,
   )
 
