@@ -65,7 +65,7 @@ interface End {
   readonly differs: boolean
   readonly written: boolean
   readonly mode: 'ask' | 'yes' | 'show'
-  /** What was set up for backups. */
+  /** The messages that describe the backup setup. */
   readonly backups: readonly string[]
   readonly verified: readonly VerifiedCluster[]
 }

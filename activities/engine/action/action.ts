@@ -76,7 +76,7 @@ export interface ActionContext extends SystemClients {
   readonly tryPlan?: TryPlan
   /** Available only in a worker. */
   readonly runs?: RecordedRuns | undefined
-  /** Where the worker keeps its own files. */
+  /** The worker's state directory. */
   readonly stateDirectory?: string | undefined
   /** True if a worker died during an earlier attempt at this step. */
   readonly isRepeated?: boolean

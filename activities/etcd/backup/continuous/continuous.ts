@@ -134,7 +134,7 @@ class Backup {
         .filter((key) => /^(gap|upkeep|behind|snapshot)\b/.test(key)))
         this.#ports.resolve(problem, `${cluster.name} no longer has a continuous backup.`)
     const { everyMs } = this.#watcher
-    // The first look is delayed at random, which spreads the clusters over the interval.
+    // The first check is delayed at random, which spreads the clusters over the interval.
     const watch = {
       problem: 'watch',
       what: `Checking the backups of ${cluster.name}`,

@@ -24,7 +24,7 @@ export interface ListedChain extends Chain {
   readonly spans: readonly NonNullable<ReturnType<typeof parseSpanName>>[]
 }
 
-/** What a cluster's destinations hold, and what checks have recorded about it. */
+/** The files in a cluster's destinations, and the recorded results of checks. */
 export interface Holdings extends Repository {
   /** Oldest first within each destination. */
   readonly chains: readonly ListedChain[]

@@ -15,7 +15,7 @@ import { findLostBackups } from './lost-backups.ts'
 import { backupIdOf, floorOf, retainsByAge, seemsIntact, thinningOrder } from './retention.ts'
 import { servingHost } from './served.ts'
 
-/** What pruning, thinning and etcd-clean-up check before they remove a backup. */
+/** The checks that pruning, thinning and etcd-clean-up make before removing a backup. */
 
 /** Backups that are pruned together. */
 export interface RetentionGroup {

@@ -7,7 +7,7 @@ import { plainName } from '../../../host/files/shell-functions.ts'
 import { type BackupLocation, backupLocations } from './destinations.ts'
 import { type DestinationContext, filesAt, pathIn } from './files.ts'
 
-/** What a check has found out about one file. It is stored with the backups, so that every reader knows it. */
+/** The result of checking one file. It is stored with the backups, so that every reader knows it. */
 export const checkRecord = z.object({
   quorate: z.literal('check/1'),
   cluster: z.string(),

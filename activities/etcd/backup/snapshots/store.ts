@@ -213,7 +213,7 @@ const listScript = shellScript('etcd/backup/snapshots/list-backups.sh')
 
 const mostOfCluster = 50_000
 
-/** What follows the cluster's name in the name of a manifest, timeline or check. */
+/** The part after the cluster's name in the file name of a manifest, timeline or check. */
 const ownName = /^(r\d{12}-[\w.-]+\.json|[\da-f]+(-\d+)?-[a-z]+\.timeline|[\da-f]+\.check)$/
 
 /** Lists only the names that start with the cluster's, because the folder may be shared with other clusters and tools. */

@@ -5,7 +5,7 @@ import { believed } from '../continuous/time-order.ts'
 import type { ClusterTime } from '../snapshots/clock.ts'
 import type { BackupManifest } from '../snapshots/manifest.ts'
 
-/** What the verdict depends on besides the backups. */
+/** The verdict's inputs other than the backups. */
 export interface Circumstances {
   readonly cluster: Cluster
   readonly hosts: Inventory['hosts']
@@ -14,7 +14,7 @@ export interface Circumstances {
   readonly isServing: boolean
   /** Why the inventory's identity cannot decrypt the backups for a list of recipients, by the joined list. */
   readonly undecryptable: ReadonlyMap<string, string>
-  /** What an inspection has found in the way of a recovery. */
+  /** The findings of an inspection that block a recovery. */
   readonly obstacles?: readonly string[]
 }
 

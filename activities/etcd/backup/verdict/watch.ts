@@ -75,7 +75,7 @@ class BackupWatch implements BackupWatcher {
     // A run may be taking a backup or restoring one, and reports its own problems.
     if (await this.#ports.isLocked()) return true
     this.#tell(cluster.name, verdict)
-    await this.#mend(scope, problems)
+    await this.#fix(scope, problems)
     if (await this.#recordVanished(scope, holdings)) return false
     await forgetOldChecks(scope, holdings)
     return !(await this.#reread(scope, holdings))
@@ -110,7 +110,7 @@ class BackupWatch implements BackupWatcher {
   }
 
   /** Starts a backup, less and less often if that does not help. A cluster that does not serve needs its lock free. */
-  async #mend(scope: ClusterScope, problems: readonly BackupProblem[]): Promise<void> {
+  async #fix(scope: ClusterScope, problems: readonly BackupProblem[]): Promise<void> {
     const due = problems.find(({ needsBackup }) => needsBackup)
     if (!due) this.#asked = { times: 0, nextMs: 0 }
     // If a new backup has only one copy too, there is no second machine.
