@@ -211,7 +211,7 @@ test.each([
         .put('next')
         .value('x')
         .then(() => untilWhole())
-    await until('a yes', () => verdicts.at(-1)?.answer === 'yes')
+    await until('the answer yes', () => verdicts.at(-1)?.answer === 'yes')
     const before = verdicts.at(-1)?.restorable?.path
     lose(vaults[1] ?? '')
     await until('the problem', () =>

@@ -11,7 +11,7 @@ import { type BackupLocation, backupLocations } from '../snapshots/destinations.
 import { chainDestinations, mayContinue } from './chain.ts'
 import { DestinationKeeper } from './place-keeper.ts'
 import type { CompleteUntilTimes, ContinuousPorts } from '../../../engine/action/background.ts'
-import { ClusterClock } from '../snapshots/clock.ts'
+import { agingMs, ClusterClock } from '../snapshots/clock.ts'
 import { believed } from './time-order.ts'
 
 const lookEveryMs = 5000
@@ -114,7 +114,14 @@ class Backup {
         keeper.keep({ cluster, etcd, context, signal, storeEveryMs, readTime, whyNoRoom, onBreak }),
         this.#repeat(signal, { problem: `upkeep/${place.host}`, what, everyMs: upkeepEveryMs }, async () => {
           if (!keeper.end || keeper.trouble !== '') return false
-          await keeper.upkeep.run(context, cluster, place, keeper.end.chain, settings, this.#earlierMs())
+          await keeper.upkeep.run(
+            context,
+            cluster,
+            place,
+            keeper.end.chain,
+            settings,
+            agingMs(this.#clock.now()),
+          )
           return true
         }),
       ]
@@ -158,12 +165,6 @@ class Backup {
       await Promise.all(works)
       clearTimeout(timer)
     }
-  }
-
-  /** If two clocks disagree, changes are kept until they are old by both. */
-  #earlierMs(): number {
-    const { ms, ownMs = ms } = this.#clock.now()
-    return Math.min(ms, ownMs)
   }
 
   /** Returns the newest snapshot that a destination's changes build on. */

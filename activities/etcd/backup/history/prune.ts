@@ -17,6 +17,7 @@ import {
   selectAfterVerifying,
 } from './removal.ts'
 import { backupsToPrune, floorOf, type RetentionPolicy } from './retention.ts'
+import { agingMs, readClusterTime } from '../snapshots/clock.ts'
 
 export const backupPrune = defineAction({
   name: 'backup.prune',
@@ -83,10 +84,11 @@ interface Pruned {
 async function pruneGroup(scope: ClusterScope, found: Repository, group: RetentionGroup): Promise<Pruned> {
   const policy = scope.cluster.backup ?? {}
   const { backups, inConflict } = prunable(group.copies, found.lineage)
+  const nowMs = agingMs(await readClusterTime(scope.context, scope.cluster))
   const { sound, selected: due } = await selectAfterVerifying(
     scope,
     { ...group, copies: backups },
-    (newest) => backupsToPrune(backups, newest, policy, Date.now()),
+    (newest) => backupsToPrune(backups, newest, policy, nowMs),
   )
   const needed = await findNeededBackups(scope, found, due)
   const [removed, locked]: [Backup[], Backup[]] = [[], []]

@@ -14,6 +14,7 @@ import type { Lineage } from '../snapshots/timeline.ts'
 import { findLostBackups } from './lost-backups.ts'
 import { backupIdOf, floorOf, retainsByAge, seemsIntact, thinningOrder } from './retention.ts'
 import { servingHost } from './served.ts'
+import { agingMs, readClusterTime } from '../snapshots/clock.ts'
 
 /** The checks that pruning, thinning and etcd-clean-up make before removing a backup. */
 
@@ -156,7 +157,10 @@ export async function findThinnable(scope: ClusterScope): Promise<readonly (read
   if (!retainsByAge(policy)) return []
   const found = await readRepository(context, cluster)
   const origin = await attempt(async () => context.runs?.originOf(context.run.key))
-  const when = { nowMs: Date.now(), mayShortenHistory: 'value' in origin && !origin.value?.isUnsigned }
+  const when = {
+    nowMs: agingMs(await readClusterTime(context, cluster)),
+    mayShortenHistory: 'value' in origin && !origin.value?.isUnsigned,
+  }
   const orders = retentionGroups(scope, found).map(async ({ copies: all, isBucket }) => {
     const copies = isBucket ? [] : prunable(all, found.lineage).backups
     const order = (sound: readonly Backup[]) => thinningOrder(copies, sound, policy, when)

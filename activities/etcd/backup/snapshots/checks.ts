@@ -50,20 +50,20 @@ export function damagedCopies(
 }
 
 /**
- * Records a defect in the file's destination, or else in the first other one that can be written. Returns false if none
- * can. Never throws on host errors.
+ * Records a defect in the file's destination, or else in the first other one that can be written.
+ * Never throws on host errors.
  */
 export async function recordDefect(
   context: CheckingContext,
   place: BackupLocation,
   found: Pick<CheckRecord, 'cluster' | 'file' | 'result' | 'why' | 'held'>,
-): Promise<boolean> {
+): Promise<'recorded' | 'skipped' | 'unwritable'> {
   const cluster = own(context.inventory?.clusters ?? {}, found.cluster)
-  if (!cluster || context.isReadOnly) return false
+  if (!cluster || context.isReadOnly) return 'skipped'
   const isHere = ({ host, directory }: BackupLocation) => host === place.host && directory === place.directory
   const all = backupLocations(cluster, context)
   // A file that an operator has named is not one of the cluster's backups.
-  if (!all.some(isHere)) return false
+  if (!all.some(isHere)) return 'skipped'
   const isReadOnly = ({ host, directory }: BackupLocation) =>
     cluster.backup?.places.some((one) => one.readOnly && one.host === host && one.directory === directory)
   const { host, directory } = place
@@ -74,9 +74,9 @@ export async function recordDefect(
       why: found.why.slice(0, 1000),
       ...(to !== place && { elsewhere: { host, directory } }),
     }
-    if (await storeCheck(context, { ...to, name }, record)) return true
+    if (await storeCheck(context, { ...to, name }, record)) return 'recorded'
   }
-  return false
+  return 'unwritable'
 }
 
 /** Withdraws defects after a later check has passed. They are overwritten, because object lock forbids a deletion. */

@@ -131,3 +131,6 @@ async function readMemberClock(context: ClockContext, cluster: Cluster, host: st
     return timed(async () => 1000 * Number((await context.host(host).exec({ reads: true, argv })).stdout))
   })
 }
+
+/** Returns the time by which backups age. If two clocks disagree, a backup is old only once it is so by both. */
+export const agingMs = ({ ms, ownMs = ms }: ClusterTime): number => Math.min(ms, ownMs)

@@ -106,7 +106,8 @@ export async function findBackupDefect(context: CheckingContext, backup: Backup)
   const { host, path, manifest: saved } = backup
   const why = await compareWithManifest(context, backup)
   if (why === '') await withdrawDefects(context, backup.checks ?? [])
-  else if (backup.damage === undefined) await recordDamage(context, backup, why)
+  else if (backup.damage === undefined && (await recordDamage(context, backup, why)) === 'unwritable')
+    return `${why}. No destination could be written, so other commands will not know this`
   if (why === '' && backup.isModified && !context.isReadOnly && !isInReadOnly(context, backup)) {
     const argv = ['touch', '-c', '-r', path, `${directoryOf(path)}/${saved.file}.json`]
     await context.host(host).exec({ argv, privileged: true, repeatable: true })

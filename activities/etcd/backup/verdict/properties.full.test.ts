@@ -69,7 +69,7 @@ async function expectKept(story: BackupStory, verify: boolean) {
     },
   )
   expect(answer === 'no').toBe(restorable === null)
-  if (answer === 'yes') expect(found).toBeDefined()
+  if (answer === 'yes') expect(found?.point.path).toBe(restorable?.path)
   if (!restorable || !found) return
   const { point } = found
   const at = moments.findIndex((one) => one.clusterId === point.clusterId && one.revision === point.revision)
@@ -101,7 +101,7 @@ test('a listing is enough to account for lost files', async () => {
   ).resolves.toBeUndefined()
 })
 
-test('intact backups are a yes that reaches the last write, whatever the clock did', async () => {
+test('intact backups are recoverable up to the last write, whatever the clock did', async () => {
   await expect(
     fc.assert(
       fc.asyncProperty(backupStories, async (story) => {

@@ -149,7 +149,15 @@ class BackupWatch implements BackupWatcher {
       )
       if (!place || silent.includes(place.host) || copies.some((one) => listed.has(one))) continue
       const why = `The backup of ${takenAt}, at revision ${revision}, has vanished from ${copies.join(' and ')}.`
-      if (await recordDefect(context, place, { cluster: cluster.name, file, result: 'missing', why, held }))
+      if (
+        (await recordDefect(context, place, {
+          cluster: cluster.name,
+          file,
+          result: 'missing',
+          why,
+          held,
+        })) === 'recorded'
+      )
         return true
     }
     return false
