@@ -17,6 +17,7 @@ import { recentTable, scheduleTable } from './cluster-runs.ts'
 import { clusterStatuses, statusOf } from './cluster-status.ts'
 import { findingsHtml } from './findings.ts'
 import { formPath, withClusterField } from './form-page.ts'
+import { historySection } from './key-history.ts'
 import { redirect } from './login.ts'
 import { ageHtml, flag, live, reloading, tabs } from './markup.ts'
 import { memberTable, spareTable } from './member-table.ts'
@@ -106,6 +107,7 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
       'restorable',
       restorable && section('restorable', 'Restorable times', restorableHtml(visit, cluster, restorable)),
     ),
+    historySection(visit, cluster, state, open),
     !accessOf(cluster).lacks?.process &&
       section('spares', 'Spares', live('spares', spareTable(check, cluster.spares))),
     section('schedules', 'Schedules', live('schedules', schedules)),

@@ -17,6 +17,7 @@ import { script } from './script.ts'
 import { beginVisit, Forbidden, type Visit, type ConsoleParts } from './visit.ts'
 import { waitingPage, waitingCount } from './waiting-page.ts'
 import { checkCluster, clusterPage } from './cluster-page.ts'
+import { readKeyHistory } from './key-history.ts'
 import { live } from './markup.ts'
 import { temporalGate } from './temporal-gate.ts'
 
@@ -30,6 +31,7 @@ const routes: ReadonlyMap<string, Handler> = new Map([
   ['GET ', homePage],
   ['GET clusters/*', clusterPage],
   ['POST clusters/*', checkCluster],
+  ['POST history/*', readKeyHistory],
   ['GET runbooks', runbooksPage],
   ['GET runbooks/*', formPage],
   ['POST runbooks/*', beginPlan],

@@ -5,9 +5,10 @@ import type { RecentRun } from '../audit/record/store.ts'
 import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { membersIn } from '../dsl/inventory/member-status.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
-import { isInspection, systemOf } from '../dsl/systems.ts'
+import { isInspection, showsHistory, systemOf } from '../dsl/systems.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import { diagnosisOf, statusIn } from '../views/diagnosis.ts'
+import { type KeyHistory, keyHistory } from '../views/key-history.ts'
 import { timelineView } from '../views/timelines.ts'
 import { type BackupVerdict, backupVerdict } from '../views/backup-verdict.ts'
 
@@ -45,7 +46,7 @@ export type StoredState = Awaited<ReturnType<typeof readStoredState>>
 
 /** `runs` are the cluster's recent runs, newest first. */
 export async function readStoredState(store: Archive, cluster: Cluster, runs: readonly RecentRun[]) {
-  const { runbooks, actions } = systemOf(cluster)
+  const { runbooks, actions, history } = systemOf(cluster)
   const latest = async <Key extends keyof RunResults>(key: Key, runbook: string | undefined) => {
     for (const run of runs.filter((one) => one.runbook === runbook)) {
       const { [key]: found } = await readResults(store, run, actions.diagnosis)
@@ -77,6 +78,12 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
   return {
     check: checks.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0],
     restorable: await latest('restorable', runbooks.inspect),
+    history: await latest('history', history?.show),
+    /** The last run that was to show the history, unless it has succeeded. */
+    failedHistory: finished
+      .filter(({ runbook, outcome }) => showsHistory(runbook) && outcome !== 'planned')
+      .slice(0, 1)
+      .find(({ outcome }) => outcome !== 'done'),
     verdict: verdicts.toSorted((a, b) => b.atMs - a.atMs)[0],
     /** The last run that failed after it had begun to read a backup. It may have recorded damage. */
     suspect: failed.toSorted((a, b) => b.atMs - a.atMs)[0],
@@ -90,6 +97,7 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
 
 export const mayChange = (cluster: Cluster, runbook: string): boolean =>
   !isInspection(runbook) &&
+  !showsHistory(runbook) &&
   ![incidentWorkflow, ...Object.values(systemOf(cluster).runbooks)].includes(runbook)
 
 interface RunResults {
@@ -99,6 +107,7 @@ interface RunResults {
   verdict?: BackupVerdict & { readonly atMs: number }
   check?: ClusterCheck
   restorable?: RestorableTimes
+  history?: KeyHistory & { readonly atMs: number; readonly run: string }
 }
 
 /** The results of finished runs never change. */
@@ -124,6 +133,8 @@ async function readResults(store: Archive, { run, workflow, ended }: RecentRun, 
     const verdict = backupVerdict.safeParse(output['backupVerdict']).data
     if (action === diagnosis) results.check = checkOf(workflow, atMs, data.output)
     if (verdict) results.verdict = { ...verdict, atMs }
+    const history = keyHistory.safeParse(data.output).data
+    if (history) results.history = { ...history, atMs, run }
     if (times) results.restorable = { ...times, atMs }
   }
   if (ended && known.set(run, results).size > mostKnown) known.delete(known.keys().next().value ?? '')

@@ -22,6 +22,9 @@ export const systemOf = ({ kind = defaultKind }: { readonly kind?: string } = {}
 export const isInspection = (runbook: string | undefined): boolean =>
   systems.some(({ runbooks }) => runbooks.inspect === runbook)
 
+export const showsHistory = (runbook: string | undefined): boolean =>
+  systems.some(({ history }) => history !== undefined && history.show === runbook)
+
 /** Returns the standard alerts of the system that an alert's name belongs to. */
 export const alertsLike = (name: string) => systems.find(({ alerts }) => alerts?.all.test(name))?.alerts
 

@@ -39,6 +39,15 @@ checks:
         assert:
           - that: steps.survey.findings.all(f, f.code != "writes-lost")
             else: Set time to a moment before the loss. ${{ steps.survey.advice[0] }}
+  - name: the backups contain that time or revision
+    if: inputs.time != "" || inputs.revision > 0
+    uses: backup.point
+    allowProblems: true # Only one destination needs to have this state.
+    with:
+      time: ${{ inputs.time }}
+      revision: ${{ inputs.revision }}
+      timeline: ${{ inputs.timeline }}
+      verify: false
 
 steps:
   - phase: Build the requested state

@@ -3,7 +3,11 @@ inputs: { cluster: demo, prefix: config/, time: 10m }
 
 given:
   etcd.inspect: { members: [{ isLeader: true }, {}, {}] }
-  keys.locate: { inHistory: true, point: { revision: 90, text: The history., ownership: own }, workHost: '' }
+  keys.locate:
+    inHistory: true
+    point: { revision: 90, text: The history., ownership: own }
+    workHost: ''
+    deletion: { brief: '', text: '', stayingText: '', stayingBrief: '', doubt: '' }
   snapshot.distribute: { paths: { host-2: /tmp/s } }
   keys.stage:
     path: /keys/run.json
@@ -25,6 +29,27 @@ tests:
       changes: [keys.stage: { host: host-2, snapshot: '', overwrite: false }, keys.put: { path: /keys/run.json }]
       outputs:
         undo: quorate run etcd-undo-keys --cluster demo --input host=host-2 --input path=/keys/run.json
+
+  - name: the question names the burst, and others whose keys stay missing
+    inputs: { time: '' }
+    given:
+      {
+        keys.locate:
+          {
+            deletion:
+              {
+                text: 2 keys were deleted.,
+                brief: '',
+                stayingText: 9 keys will stay missing.,
+                stayingBrief: '',
+                doubt: '',
+              },
+          },
+      }
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: '/2 keys were deleted.*WARNING: 9 keys will stay missing/' }]
+      outputs: { stillMissing: 9 keys will stay missing. }
 
   - name: or from a backup, whose copy is removed before the question
     given:

@@ -4,8 +4,9 @@ name: etcd-restore-keys
 title: Restore keys while the cluster is running
 situation: Data was deleted or corrupted by mistake
 description: |
-  The run reads an earlier state of a key, a prefix or a Kubernetes namespace. It uses the cluster's own history if
-  possible, and otherwise the backups. It shows which keys would be restored and asks for approval. It writes
+  The run reads an earlier state of a key, a prefix or a Kubernetes namespace: by default, the state before the latest
+  burst of deletions. It uses the cluster's own history if possible, and otherwise the backups. etcd-key-history shows
+  the bursts. The run shows which keys would be restored and asks for approval. It writes
   only missing keys unless `overwrite` is set, and skips any key that a client has written in the meantime. Keys with a
   lease are not restored, nor are the internal keys of k3s and RKE2.
   Values never reach the audit log, chat or Temporal. The `undo` output is the command that
@@ -27,7 +28,7 @@ inputs:
     pick: time
     default: ''
     description: >-
-      A time with a time zone, such as 2027-03-01T02:00:30Z, or an age, such as 10m. Default: before the last deletion
+      A time with a time zone, such as 2027-03-01T02:00:30Z, or an age, such as 10m. Default: before the latest burst of deletions
   revision: { type: integer, default: 0, min: 0, description: 'A revision to restore, instead of a time' }
   timeline:
     { type: string, default: '', description: 'A timeline from `quorate backups`. Default: the one active then' }
@@ -58,6 +59,7 @@ checks:
       time: ${{ inputs.time }}
       revision: ${{ inputs.revision }}
       timeline: ${{ inputs.timeline }}
+      overwrite: ${{ inputs.overwrite }}
   - set:
       hosts: >-
         ${{ steps.found.workHost != "" ? [steps.found.workHost] :
@@ -120,8 +122,9 @@ steps:
   - if: vars.snapshot != ""
     uses: snapshot.discard
   - set:
-      others: >-
-        ${{ steps.staged.same }} keys are unchanged.${{ steps.staged.kept.count == 0 ? "" :
+      skipped: ${{ steps.staged.kept.count + steps.staged.leased.count + steps.staged.patroni.count }}
+      reasons: >-
+        ${{ steps.staged.kept.count == 0 ? "" :
         " " + string(steps.staged.kept.count) + " have a different value and are skipped because overwrite is not set: " +
         steps.staged.kept.names.join(", ") + "." }}${{ steps.staged.leased.count == 0 ? "" :
         " " + string(steps.staged.leased.count) + " have a lease and are skipped: " +
@@ -129,23 +132,40 @@ steps:
         " " + string(steps.staged.patroni.count) + " are skipped because Patroni would act on their old values: " +
         steps.staged.patroni.names.join(", ") + ". Use patronictl to change its role or slots. " +
         "See \"A restore keeps Patroni's current configuration\" in CHANGELOG.md." }}
+  - set:
+      others: ${{ steps.staged.same }} keys are unchanged.${{ vars.reasons }}
   - name: there are keys to restore
     onFailure: fail
     assert:
       - that: steps.staged.path != ""
-        else: There are no keys to restore. ${{ steps.found.point.text }} ${{ vars.others }}
+        else: >-
+          There are no keys to restore. ${{ steps.found.deletion.text }} ${{ steps.found.point.text }} ${{ vars.others }}
+          ${{ steps.found.deletion.stayingText }}
   - id: consent
     name: restore ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys
     approve:
       covers: { harm: change }
       consequences:
+        - { kind: problem, text: '${{ steps.found.deletion.text }}', brief: '${{ steps.found.deletion.brief }}' }
         - kind: change
           brief: >-
-            restore ${{ steps.staged.missing.count }} missing keys of ${{ inputs.cluster }}, as of revision
-            ${{ steps.found.point.revision }}.
+            restore ${{ steps.staged.missing.count }} missing keys as of revision
+            ${{ steps.found.point.revision }}${{ steps.staged.missing.count == 0 ? "" : ": " +
+            steps.staged.missing.names.take(3).join(", ") }}${{ steps.staged.missing.count > 3 ? ", …" : "." }}
           text: >-
             restore keys in ${{ inputs.cluster }} from this state: ${{ steps.found.point.text }}
             ${{ steps.staged.missing.count }} missing keys will be created. ${{ steps.staged.missing.names.join(", ") }}
+        - { kind: warning, text: '${{ steps.found.deletion.doubt }}', brief: part of the history is missing. }
+        - kind: warning
+          text: ${{ steps.found.deletion.stayingText }}
+          brief: ${{ steps.found.deletion.stayingBrief }}
+        - if: vars.skipped > 0
+          kind: warning
+          brief: >-
+            ${{ vars.skipped }} will be skipped:
+            ${{ (steps.staged.kept.names + steps.staged.leased.names + steps.staged.patroni.names).take(2).join(", ") }}${{
+            vars.skipped > 2 ? ", …" : "." }}
+          text: of the other keys,${{ vars.reasons }}
         - if: steps.found.point.ownership in ["other", "unknown"]
           kind: warning
           text: the backup may be from another cluster.
@@ -162,7 +182,6 @@ steps:
             kube-controller-manager will be stopped on ${{ vars.controllers.join(", ") }} during the write so that its
             garbage collector does not delete the objects. Pods keep running.
         - { kind: undo, text: Undo with etcd-undo-keys. }
-        - { kind: note, text: '${{ vars.others }}' }
 
   - phase: Write the keys
   - id: stopControllers
@@ -190,6 +209,7 @@ outputs:
   restored: ${{ steps.put.done }}
   writtenMeanwhile: ${{ steps.put.passedNames }}
   others: ${{ vars.others }}
+  stillMissing: ${{ steps.found.deletion.stayingText }}
   undo: >-
     quorate run etcd-undo-keys --cluster ${{ inputs.cluster }} --input host=${{ vars.host }}
     --input path=${{ steps.staged.path }}

@@ -8,7 +8,7 @@ description: |
   run first stages the requested state from the backups, so a missing or corrupted segment is detected while the cluster
   is still serving. It shows what will be undone and asks for approval. It then backs up the current state, stops all
   members and restores them in the same way as etcd-restore-snapshot, or as kubernetes-restore on a Kubernetes control
-  plane. Without a continuous backup, it restores the last snapshot taken before the requested time. This runbook also
+  plane. A time that the backups do not cover is refused, and the refusal names the nearest ones. This runbook also
   works when quorum is lost.
 quorum: lost
 inputs:

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import { catalogue } from '../activities/catalogue.ts'
-import { readStaged } from '../activities/etcd/recovery/keys/staged.ts'
+import { parseStaged } from '../activities/etcd/recovery/keys/staged.ts'
 import { openBundle } from '../audit/verify/bundle-read.ts'
 import { reportBuilder } from '../audit/report/build.ts'
 import { markdownReport } from '../audit/report/markdown.ts'
@@ -33,6 +33,8 @@ import { quorate } from './support/command.ts'
 import { startLabActions } from './support/lab-actions.ts'
 import { all, record } from './support/record.ts'
 import { openFile } from './support/sqlite-file.ts'
+import { Readable } from 'node:stream'
+import { collect } from '../activities/common/in-order.ts'
 
 /**
  * The files in `released/` were written by the release 004bc7e, and those in a directory by the release that it is named
@@ -251,11 +253,8 @@ describe.each([
 
       const host = actions.environment.hosts(actions.inventory()).host('h1')
       const [staged = ''] = readdirSync(join(workDir, 'keys'))
-      const { keys } = await readStaged({ host: () => host, signal: new AbortController().signal } as never, {
-        cluster: 'steady',
-        host: 'h1',
-        path: join(workDir, 'keys', staged),
-      })
+      const bytes = readFileSync(join(workDir, 'keys', staged))
+      const keys = await collect(parseStaged(Readable.from([bytes]), staged, JSON.parse(String(bytes))))
       expect(keys.map(({ value }) => String(value))).toEqual([
         'after-the-upgrade',
         'in-the-changes',

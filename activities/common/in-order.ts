@@ -1,11 +1,11 @@
 /** Processes up to `most` items concurrently and yields the results in input order. */
 export async function* inOrder<Item, Result>(
-  items: Iterable<Item>,
+  items: Iterable<Item> | AsyncIterable<Item>,
   most: number,
   work: (item: Item) => Promise<Result>,
 ): AsyncGenerator<Result> {
   const running: Promise<Result>[] = []
-  for (const item of items) {
+  for await (const item of items) {
     const result = work(item)
     // Avoid an unhandled rejection if the promise fails before it is awaited, or after the caller stops iterating.
     result.catch(() => undefined)

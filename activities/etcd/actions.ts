@@ -23,6 +23,7 @@ import { kubeApiserver } from './applications/clients/kube-apiserver.ts'
 import { backupPrune } from './backup/history/prune.ts'
 import { inspect } from './quorum/status/inspect.ts'
 import { keysCount } from './quorum/status/keys-count.ts'
+import { keysHistory } from './recovery/keys/history/history.ts'
 import { keysLocate } from './recovery/keys/locate.ts'
 import { keysPut, keysUndo, keysDiscard } from './recovery/keys/put.ts'
 import { keysSince } from './recovery/keys/since.ts'
@@ -159,6 +160,7 @@ const buildingBlocks = [
   survivorLeases,
   leasesEnd,
   keysSince,
+  keysHistory,
   keysLocate,
   keysStage,
   keysPut,

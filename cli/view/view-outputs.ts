@@ -14,7 +14,8 @@ export function outputLines(
     if (kind === 'value' || lines.length === 0)
       return [`  ${name.padEnd(width)}  ${plainLine(lines[0] ?? (outputs[name] === '' ? '' : 'none'))}`]
     const rows = lines.map(alignedLine)
-    const isWhole = (row: string) => kind !== 'list' || row.length <= columns - 4
+    const isWhole = (row: string) =>
+      kind !== 'list' || row.length <= columns - 4 || row.startsWith('quorate ')
     return [
       `  ${name}`,
       ...rows

@@ -13,6 +13,7 @@ export const etcd = {
       'the whole cluster': 'etcd-restore-to-time',
       'to a snapshot file': 'etcd-export-snapshot',
     },
+    history: { show: 'etcd-key-history', restore: 'etcd-restore-keys' },
     consoleInputs: { hash: false, backups: true },
     // Source: https://github.com/etcd-io/etcd/blob/main/contrib/mixin/alerts/alerts.libsonnet.
     alerts: {

@@ -22,6 +22,8 @@ export interface SystemDeclaration {
   readonly runbooks: { readonly inspect: string; readonly backup?: string; readonly drill?: string }
   /** Runbooks with the inputs `time` and `timeline`, least disruptive first, by the name of what they restore. */
   readonly restores?: Readonly<Record<string, string>>
+  /** A runbook that shows what happened to the data, and the one that its results lead to. `plan` permits the first. */
+  readonly history?: { readonly show: string; readonly restore: string }
   /** The inputs with which the console starts `inspect`. */
   readonly consoleInputs: Values
   readonly alerts?: StandardAlerts

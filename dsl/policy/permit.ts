@@ -10,7 +10,7 @@ import { fits } from '../util/wildcard.ts'
 import { isAmong } from './person.ts'
 import type { Policy } from './policy.ts'
 import type { Ability, Grant, Requirement, RuleScope, StandingStart } from './rules.ts'
-import { isInspection, systemOf } from '../systems.ts'
+import { isInspection, showsHistory, systemOf } from '../systems.ts'
 
 /** The part of an inventory that rules select from. */
 export interface RuledInventory extends SelectableHosts {
@@ -67,12 +67,14 @@ export function permit(
 }
 
 /**
- * `run` implies `plan`, because starting a run shows its plan first. `look` allows the read-only inspection runbook.
+ * `run` implies `plan`, because starting a run shows its plan first. `look` allows the read-only inspection runbook,
+ * and `plan` the history of the keys.
  */
 const grants = ({ may }: Grant, { ability, target }: Wish): boolean =>
   may.includes(ability) ||
   (ability === 'plan' && may.includes('run')) ||
-  (ability === 'run' && isInspection(target.runbook) && may.includes('look'))
+  (ability === 'run' && isInspection(target.runbook) && may.includes('look')) ||
+  (ability === 'run' && showsHistory(target.runbook) && may.includes('plan'))
 
 function coversTarget(rule: RuleScope, target: SomeTarget, inventory: RuledInventory): boolean {
   const within = (

@@ -1,3 +1,5 @@
+import { quotedWord } from '../util/argv-text.ts'
+
 /** A command in a message that starts a runbook. */
 export interface NamedCommand {
   readonly runbook: string
@@ -7,7 +9,7 @@ export interface NamedCommand {
 
 /** Formats a command for a refusal or a question. The run checks its plan before it shows the message. */
 export function commandText({ runbook, cluster, inputs = {} }: NamedCommand): string {
-  const words = Object.entries(inputs).map(([name, value]) => ` -i ${name}=${value}`)
+  const words = Object.entries(inputs).map(([name, value]) => ` -i ${quotedWord(`${name}=${value}`)}`)
   return `\`quorate run ${runbook} -c ${cluster}${words.join('')}\``
 }
 

@@ -13,7 +13,9 @@ export const isScript = (word: string): boolean => word.trim().includes('\n') ||
 
 const lineCount = (script: string): string => countOf(script.trim().split('\n').length, 'line')
 
-function wordText(word: string): string {
-  if (isScript(word)) return `'(script, ${lineCount(word)})'`
+const wordText = (word: string): string =>
+  isScript(word) ? `'(script, ${lineCount(word)})'` : quotedWord(word)
+
+export function quotedWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 }

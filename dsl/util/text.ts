@@ -56,3 +56,7 @@ export const present = (lines: readonly (string | false | undefined)[]): readonl
 /** Returns up to `most` lines. If there are more, `more` formats a last line from their count. */
 export const firstLines = (lines: readonly string[], most: number, more: (count: number) => string) =>
   lines.length <= most ? lines : [...lines.slice(0, most), more(lines.length - most)]
+
+/** Like `present`, but also drops empty texts. */
+export const filled = (lines: readonly (string | false | undefined)[]): readonly string[] =>
+  present(lines).filter(Boolean)

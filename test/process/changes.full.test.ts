@@ -108,18 +108,6 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     expect(Date.parse(time) - Date.parse(wholeUntil)).toBeGreaterThanOrEqual(0)
   })
 
-  campaignTest('the last deletion is found beyond the revisions that a watch reads', async () => {
-    await client.put('deleted/long-ago').value('x')
-    for (const stretch of ['lives', 'is gone']) {
-      await Promise.all(Array.from({ length: 1200 }, async () => client.put('noise').value(stretch)))
-      if (stretch === 'lives') await client.delete().key('deleted/long-ago')
-    }
-    const { point } = await at.act('keys.locate', { prefix: 'deleted/' })
-    const countAt = async (revision: number) =>
-      (await client.kv.range({ key: Buffer.from('deleted/long-ago'), revision })).count
-    expect([await countAt(point.revision), await countAt(point.revision + 1)]).toEqual(['1', '0'])
-  })
-
   test('a missing or damaged piece is refused, and the latest state ends before it', async () => {
     const revision = await revisionNow()
     await untilWhole()

@@ -1,7 +1,8 @@
 import { bytesText, elapsed } from '../../dsl/util/duration.ts'
 import { isRecord, recordOf, mapValues } from '../../dsl/util/json.ts'
-import { countOf, shortened, alignedLines, present } from '../../dsl/util/text.ts'
+import { countOf, shortened, alignedLines, present, filled } from '../../dsl/util/text.ts'
 import { withFindingCodes } from '../diagnosis.ts'
+import { burstLine, isKeyBurst } from '../key-bursts.ts'
 import { withoutLossOutputs, type Recovery, recoveryFacts, wordingText } from '../recovery.ts'
 import { code, item, type Line, strong } from './lines.ts'
 
@@ -43,6 +44,8 @@ function viewOf(name: string, value: unknown): Omit<OutputView, 'name'> {
       kind: value.length > 1 && value.every((line) => /\S {2,}\S/.test(line)) ? 'table' : 'list',
       lines: value,
     }
+  if (Array.isArray(value) && value.every(isKeyBurst))
+    return { kind: 'list', lines: value.flatMap((burst) => filled([burstLine(burst), burst.command])) }
   if (Array.isArray(value) && value.every(isPlain)) return { kind: 'table', lines: tableOf(value) }
   // A diagnosis recommends a next step. Its text is already in the advice, and the other fields are for scripts.
   const { command, kind } = recordOf(value)

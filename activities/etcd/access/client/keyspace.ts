@@ -1,11 +1,18 @@
-import { CompareResult, CompareTarget, type IRangeRequest, type IRequestOp, type ITxnRequest } from 'etcd3'
+import {
+  CompareResult,
+  CompareTarget,
+  type ICompare,
+  type IRangeRequest,
+  type IRequestOp,
+  type ITxnRequest,
+} from 'etcd3'
 import { z } from 'zod'
 import type { AllTimeouts } from '../../../../dsl/inventory/timeouts.ts'
 import { count } from './answers.ts'
 import type { Channel } from './channel.ts'
 import { bytes, type StoredKey, rangeAnswer } from './stored-key.ts'
 import { watch, type WatchedRevision } from './watch.ts'
-import { etcdErrorOf } from './errors.ts'
+import { EtcdError, etcdErrorOf } from './errors.ts'
 
 /**
  * Bulk key operations: lists, watches, transactions and leases. Source: etcd's API reference, services KV, Watch and
@@ -16,8 +23,13 @@ export interface Keyspace {
   now(): Promise<{ readonly revision: number; readonly clusterId: string }>
   /** Yields the keys of a range at a revision, without their values. */
   list(range: KeyRange, revision: number): AsyncIterable<StoredKey>
+  /** Yields the keys of a range at a revision (0 for the current one) with their values, a few megabytes at a time. */
+  pages(range: KeyRange, revision: number): AsyncIterable<readonly StoredKey[]>
+  count(range: KeyRange, revision: number): Promise<number>
   /** Reads a key at a revision (0 for the current one). */
   get(key: Buffer, revision: number): Promise<StoredKey | undefined>
+  /** Reads the current state of up to 128 keys. */
+  getEach(keys: readonly Buffer[]): Promise<readonly (StoredKey | undefined)[]>
   /**
    * Yields complete revisions, starting at `from`. Can throw `HistoryCompacted` or `RevisionTooLarge`, and throws
    * `EtcdError` after an hour.
@@ -70,11 +82,16 @@ const timeToLiveAnswer = z.object({ grantedTTL: count })
 const keysAnswer = z.object({ keys: z.array(bytes) })
 const leaseAnswer = z.object({ ID: z.string() })
 const leasesAnswer = z.object({ leases: z.array(leaseAnswer) })
+const readsAnswer = z.object({
+  responses: z.array(z.object({ response_range: rangeAnswer.pick({ kvs: true }) })),
+})
+const flatAnswer = z.object({ succeeded: z.boolean() })
 const txnAnswer = z.object({
   responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }).nullish() })),
 })
 
-const pageKeys = 2000
+/** etcd visits the rest of the range for each page, to count its keys (`rangeKeys` in mvcc/kvstore_txn.go). */
+const [pageKeys, pageBytes] = [10_000, 2 * 2 ** 20]
 
 /** Sends a change. `shown` is the part that is safe to store in the audit log. */
 export type SendChange = (method: string, request: object, shown: object) => Promise<unknown>
@@ -89,29 +106,49 @@ export function keyspaceOver(
     channel.call(method, request, { timeoutMs, signal })
   const readRange = async (request: IRangeRequest, timeoutMs?: number) =>
     rangeAnswer.parse(await read('Range', request, timeoutMs))
+  async function* pages(range: KeyRange, revision: number, keysOnly = false) {
+    const ask = (key: Buffer, limit: number) =>
+      readRange({ ...range, key, revision, limit, keys_only: keysOnly })
+    for (let [key, limit] = [range.key, keysOnly ? 2000 : 64]; ;) {
+      // The values can be far larger than those on the last page.
+      const { kvs, more } = await ask(key, limit).catch((error: unknown) => {
+        if (error instanceof EtcdError && error.code === 'answerTooLarge') return ask(key, 10)
+        throw error
+      })
+      const last = kvs.at(-1)
+      if (last === undefined) return
+      yield kvs
+      if (!more) return
+      key = Buffer.concat([last.key, Buffer.from([0])])
+      const size = kvs.reduce((sum, one) => sum + one.key.length + one.value.length, 0) / kvs.length
+      limit = Math.min(pageKeys, 8 * kvs.length, Math.ceil(pageBytes / size))
+    }
+  }
   return {
     now: async () => (await readRange({ key: Buffer.from([0]), count_only: true }, timeouts.read)).header,
     async *list(range, revision) {
       // Since 3.7, etcd omits the leases along with the values. See `test/process/changes.full.test.ts`.
       const keysOnly = /^3\.[0-6]\./.test(versionAnswer.parse(await read('Status', {})).version)
-      const ask = (key: Buffer, limit: number) =>
-        readRange({ ...range, key, revision, limit, keys_only: keysOnly })
-      for (let { key } = range; ;) {
-        // A page with large values can exceed the response size limit.
-        const page = await (keysOnly ? ask(key, pageKeys) : ask(key, 200).catch(() => ask(key, 10)))
-        yield* page.kvs
-        const last = page.kvs.at(-1)
-        if (!page.more || last === undefined) return
-        key = Buffer.concat([last.key, Buffer.from([0])])
-      }
+      for await (const page of pages(range, revision, keysOnly)) yield* page
     },
+    pages,
+    count: async (range, revision) => (await readRange({ ...range, revision, count_only: true })).count,
     get: async (key, revision) => (await readRange({ key, revision })).kvs[0],
+    async getEach(keys) {
+      const request: ITxnRequest = { success: keys.map((key) => ({ request_range: { key } })) }
+      return readsAnswer.parse(await read('Txn', request)).responses.map((one) => one.response_range.kvs[0])
+    },
     watch(range, from) {
       const countAt = (revision: number) => readRange({ ...range, revision, count_only: true })
       return watch({ channel, range, signal, countAt }, from)
     },
     async write(writes) {
       const shown = { keys: writes.length, first: writes[0]?.key }
+      // One condition for all writes is much cheaper than a nested transaction for each, and usually holds.
+      if (writes.length > 1 && writes.every(({ ifAt }) => ifAt !== undefined)) {
+        const all: ITxnRequest = { compare: writes.map(conditionOf), success: writes.map(plainOf) }
+        if (flatAnswer.parse(await change('Txn', all, shown)).succeeded) return writes.map(() => true)
+      }
       const request: ITxnRequest = { success: writes.map(operationOf) }
       const { responses } = txnAnswer.parse(await change('Txn', request, shown))
       return responses.map((one) => one.response_txn?.succeeded ?? true)
@@ -132,15 +169,22 @@ export function keyspaceOver(
   }
 }
 
-function operationOf({ key, value, lease, ifAt }: KeyWrite): IRequestOp {
-  const plain: IRequestOp =
-    value === undefined
-      ? { request_delete_range: { key } }
-      : { request_put: { key, value, lease: lease ?? noLease } }
-  if (ifAt === undefined) return plain
-  const compare = [{ key, target: CompareTarget.Mod, result: CompareResult.Equal, mod_revision: ifAt }]
-  return { request_txn: { compare, success: [plain] } }
-}
+const plainOf = ({ key, value, lease }: KeyWrite): IRequestOp =>
+  value === undefined
+    ? { request_delete_range: { key } }
+    : { request_put: { key, value, ...(lease && { lease }) } }
+
+const conditionOf = ({ key, ifAt = 0 }: KeyWrite): ICompare => ({
+  key,
+  target: CompareTarget.Mod,
+  result: CompareResult.Equal,
+  mod_revision: ifAt,
+})
+
+const operationOf = (write: KeyWrite): IRequestOp =>
+  write.ifAt === undefined
+    ? plainOf(write)
+    : { request_txn: { compare: [conditionOf(write)], success: [plainOf(write)] } }
 
 /** Splits writes into transactions within etcd's default limits: 128 operations, including nested ones, and 1.5 MiB. */
 export async function* inTransactions<Write extends KeyWrite>(
@@ -149,7 +193,7 @@ export async function* inTransactions<Write extends KeyWrite>(
   let [batch, size]: [Write[], number] = [[], 0]
   for await (const write of writes) {
     const own = 2 * write.key.length + (write.value?.length ?? 0)
-    if (batch.length === 100 || (batch.length > 0 && size + own > 2 ** 20)) {
+    if (batch.length === 125 || (batch.length > 0 && size + own > 2 ** 20)) {
       yield batch
       ;[batch, size] = [[], 0]
     }

@@ -43,7 +43,10 @@ function previewEndpoint(endpoint: EtcdEndpoint, record: ChangeRecord): EtcdEndp
       return {
         now: () => keys.now(),
         list: (range, revision) => keys.list(range, revision),
+        pages: (range, revision) => keys.pages(range, revision),
         get: (key, revision) => keys.get(key, revision),
+        count: (range, revision) => keys.count(range, revision),
+        getEach: (some) => keys.getEach(some),
         watch: (range, from) => keys.watch(range, from),
         leaseSeconds: (id) => keys.leaseSeconds(id),
         leases: () => keys.leases(),

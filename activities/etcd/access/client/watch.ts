@@ -6,7 +6,7 @@ import { count } from './answers.ts'
 import type { Channel } from './channel.ts'
 import { EtcdError, ifAnswered } from './errors.ts'
 import { maxResponseBytes } from './grpc-call.ts'
-import { type StoredKey, storedKey } from './stored-key.ts'
+import type { StoredKey } from './stored-key.ts'
 
 export interface WatchedRevision {
   readonly revision: number
@@ -24,10 +24,13 @@ export class HistoryCompacted extends ActionError {
 }
 
 export class RevisionTooLarge extends ActionError {
+  readonly revision: number
+
   constructor(revision: number) {
     super(
       `A single batch of changes starting at revision ${revision} exceeds ${bytesText(maxResponseBytes)}.`,
     )
+    this.revision = revision
   }
 }
 
@@ -39,7 +42,7 @@ interface Watching {
 }
 
 /** A lagging watcher receives this many revisions per message: `watchBatchMaxRevs` in mvcc/watcher_group.go. */
-const batchRevisions = 1000
+export const batchRevisions = 1000
 /** Fragmenting this many small events takes the member a few seconds. */
 const mostDeletedKeys = 20_000
 
@@ -72,7 +75,7 @@ const watchAnswer = z.object({
   cancel_reason: z.string(),
   compact_revision: count,
   fragment: z.boolean(),
-  events: z.array(z.object({ type: z.number(), kv: storedKey })),
+  events: z.custom<readonly { readonly type: number; readonly kv: StoredKey }[]>(),
 })
 
 /**
@@ -97,9 +100,11 @@ async function* receive({ channel, range, signal }: Watching, from: number, frag
         }
         bytes += kv.key.length + kv.value.length
         if (bytes > maxResponseBytes) throw new RevisionTooLarge(kv.modRevision)
-        revisions.at(-1)?.events.push({ ...kv, isDelete: type === 1 })
+        revisions.at(-1)?.events.push(Object.assign(kv, { isDelete: type === 1 }))
       }
-      if (answer.events.length > 1000) await nextTurn()
+      if (answer.events.length <= 1000) continue
+      if (revisions.length > 1) yield revisions.splice(0, revisions.length - 1)
+      await nextTurn()
     }
     const whole = revisions.splice(0, revisions.length - Number(continues))
     if (whole.length > 0) yield whole

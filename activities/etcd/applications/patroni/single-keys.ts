@@ -29,15 +29,15 @@ const patroniKey = new RegExp(`^(/.{1,300}?/)(${names.join('|')})$`)
 export async function isUnsafeForPatroni(
   live: Keyspace,
   key: Buffer,
-  former: (key: Buffer) => Buffer | undefined,
+  former: (key: Buffer) => Promise<Buffer | undefined>,
 ): Promise<boolean> {
   if (key[0] !== 0x2f) return key.toString('latin1').startsWith(`${notePrefix}/`)
   const [, prefix, name] = (isUtf8(key) && patroniKey.exec(key.toString())) || []
   if (prefix === undefined) return false
-  const textOf = (one: string) => former(Buffer.from(prefix + one))?.toString() ?? ''
-  const config = recordOf(tryParseJson(textOf('config')))
+  const textOf = async (one: string) => (await former(Buffer.from(prefix + one)))?.toString() ?? ''
+  const config = recordOf(tryParseJson(await textOf('config')))
   const cluster = await readPatroni(live, prefix, 0)
-  if (!cluster) return isSystemId(textOf('initialize')) || 'loop_wait' in config || isStandby(config)
+  if (!cluster) return isSystemId(await textOf('initialize')) || 'loop_wait' in config || isStandby(config)
   if (name !== 'config' || !cluster.config) return true
   const current = recordOf(tryParseJson(cluster.config.value.toString()))
   const sourceOf = (one: typeof config) => JSON.stringify(isStandby(one) && one['standby_cluster'])

@@ -17,6 +17,7 @@ import {
   type FoundPoint,
   latest,
   type PointSearch,
+  type RestorePoint,
   restorePoint,
   snapshotsBefore,
 } from './point.ts'
@@ -26,6 +27,8 @@ import { isInSpans } from './time-order.ts'
 import { clocksDiffer, readClusterTime } from '../snapshots/clock.ts'
 import type { PointTarget } from './read-towards.ts'
 import { problemsOf } from '../../../common/problems.ts'
+import { commandText, type NamedCommand } from '../../../../dsl/program/named-command.ts'
+import { begunMs } from './chain.ts'
 
 export const targetInputs = {
   time: z
@@ -45,7 +48,7 @@ export const targetInputs = {
 export const backupPoint = defineAction({
   name: 'backup.point',
   title: 'find the restore point',
-  doc: "Finds the latest restore point at or before a time or revision, or the latest restore point overall. A time refers to the timeline that was active at that time. A revision refers to the history of the cluster's current data. With continuous backup, refuses a time that the stored changes do not cover, and reports the nearest restorable times. Reads the preceding snapshot and every continuous backup segment up to the restore point. A segment is unusable if it is missing, is damaged or conflicts with another segment. Refuses if a required segment is unusable in every backup destination. If no time or revision is given, the restore point ends just before that segment instead.",
+  doc: "Finds the latest restore point at or before a time or revision, or the latest restore point overall. A time refers to the timeline that was active at that time. A revision refers to the history of the cluster's current data. Refuses a time for which the backups do not show the state, and names the nearest restorable times. Reads the preceding snapshot and every continuous backup segment up to the restore point. A segment is unusable if it is missing, is damaged or conflicts with another segment. Refuses if a required segment is unusable in every backup destination. If no time or revision is given, the restore point ends just before that segment instead.",
   effect: 'read',
   needs: ['workHost'],
   subject: ['cluster'],
@@ -79,14 +82,8 @@ export async function readRestoreTarget(
 ): Promise<PointTarget> {
   if (time !== '' && revision > 0) throw new InputError('Specify either a time or a revision, not both.')
   if (time === '') return revision > 0 ? { ...latest, revision } : latest
-  const agoMs = parseDuration(time)
   const { ms: nowMs, ownMs } = await readClusterTime(context, cluster)
-  let timeMs: number
-  try {
-    timeMs = agoMs === undefined ? parseMoment(time) : nowMs - agoMs
-  } catch (error) {
-    throw new InputError(messageOf(error))
-  }
+  const timeMs = readMoment(time, nowMs)
   if (timeMs > Math.max(nowMs, ownMs ?? 0))
     throw new InputError(
       `${time} is in the future. The current time is ${new Date(nowMs).toISOString()}; check the time zone.`,
@@ -98,7 +95,19 @@ export async function readRestoreTarget(
   return { ...latest, timeMs, nowMs }
 }
 
+/** Reads a time or an age. Throws `InputError` if it is neither. */
+export function readMoment(text: string, nowMs: number): number {
+  const agoMs = parseDuration(text)
+  try {
+    return agoMs === undefined ? parseMoment(text) : nowMs - agoMs
+  } catch (error) {
+    throw new InputError(messageOf(error))
+  }
+}
+
 interface Wanted extends PointSearch {
+  /** The command that a refusal offers with another time. By default, it restores or exports the whole cluster. */
+  readonly command?: Pick<NamedCommand, 'runbook' | 'inputs'>
   readonly timeline: string
   readonly clusterId?: string
 }
@@ -160,18 +169,29 @@ export async function requirePoint(
       const reached = await findSettled(context, cluster, target, find)
       if (reached.isAmbiguous) await refuseAmbiguous()
       const isExact = target.timeMs <= Date.parse(snapshot.manifest.endedAt)
-      if (isExact || isReached(cluster, reached, target)) return warned(cluster.name, reached)
+      // If the next snapshot has the same revision, nothing was written in between.
+      const isIdle = own.some(
+        ({ manifest }) =>
+          manifest.revision === snapshot.manifest.revision && begunMs(manifest) >= target.timeMs,
+      )
+      if (
+        isExact ||
+        (isIdle && !reached.isShort && reached.point.changesPath === '') ||
+        isReached(reached, target)
+      )
+        return warned(cluster.name, reached)
       short ??= reached
       // If a clock was wrong, the changes may fit only an earlier snapshot.
       if (reached.point.wholeUntil !== '' || !cluster.backup?.continuous || ++unmatched > mostUnmatched) break
     }
     if (short) {
       const { text, revision } = short.point
-      const nearest = `Nearest earlier restore point: ${text} To use it, specify revision ${revision}.`
-      const more = describeAlternatives(cluster, await hold(), wanted)
-      throw new RefusedError(`The backups do not contain that restore point. ${nearest} ${more}`.trim(), {
-        code: 'state-unavailable',
-      })
+      const refusal = problemsOf(
+        `The backups do not contain that restore point${cluster.backup?.continuous ? '' : ', because there is no continuous backup'}.`,
+        `The nearest earlier one is ${commandFor(cluster, { ...wanted, timeline: found.lineage.history.has(timeline) && revision <= (found.lineage.history.get(timeline) ?? 0) ? wanted.timeline : timeline }, { revision: String(Math.max(1, revision)) })}: ${text}`,
+        describeAlternatives(cluster, await hold(), wanted, short.point),
+      )
+      throw new RefusedError(refusal.join(' '), { code: 'state-unavailable' })
     }
   }
   const [live] = timelinesFor(found, wanted)
@@ -202,18 +222,10 @@ function timelinesFor(
   return clusterId === '' || hasOwn ? history : [[lineage.timelineAt(clusterId, Infinity), Infinity]]
 }
 
-/**
- * Checks whether a restore point satisfies the target. Without continuous backup, the last snapshot before the target
- * time is sufficient.
- */
-function isReached(
-  { backup }: Cluster,
-  { point, isShort, isAtTarget }: FoundPoint,
-  target: PointTarget,
-): boolean {
+function isReached({ point, isShort, isAtTarget }: FoundPoint, target: PointTarget): boolean {
   if (target === latest) return true
   if (isShort || ![Infinity, point.revision].includes(target.revision)) return false
-  if (target.timeMs === Infinity || !backup?.continuous) return true
+  if (target.timeMs === Infinity) return true
   return isAtTarget && target.timeMs - Date.parse(point.wholeUntil) <= maxUncertaintyMs
 }
 
@@ -232,8 +244,7 @@ async function findSettled(
   for (;;) {
     const found = await find()
     const { point } = found
-    if (target.timeMs === Infinity || found.isAtTarget || found.isShort || !cluster.backup?.continuous)
-      return found
+    if (target.timeMs === Infinity || found.isAtTarget || found.isShort) return found
     const asked = Object.values(cluster.members).map((host) =>
       context.cluster(cluster.name).endpoint(host).keyspace(signal).now(),
     )
@@ -254,8 +265,23 @@ function warned(cluster: string, found: FoundPoint): FoundPoint {
   return { ...found, point: { ...point, text: `${ownershipWarning(cluster, point)} ${point.text}`.trim() } }
 }
 
+function commandFor(
+  cluster: Cluster,
+  { command, timeline }: Wanted,
+  point: Readonly<Record<string, string>>,
+) {
+  const { runbook = cluster.managed ? 'etcd-export-snapshot' : 'etcd-restore-to-time', inputs } =
+    command ?? {}
+  return commandText({
+    runbook,
+    cluster: cluster.name,
+    inputs: { ...inputs, ...point, ...(timeline && { timeline }) },
+  })
+}
+
 /** Describes the nearest restorable times, and the timelines that must be selected explicitly. */
-function describeAlternatives(cluster: Cluster, found: Holdings, { target, timeline }: Wanted) {
+function describeAlternatives(cluster: Cluster, found: Holdings, wanted: Wanted, named?: RestorePoint) {
+  const { target, timeline } = wanted
   const ranges = restorableRanges(found, target.nowMs ?? Date.now())
   const isOwn = (id: string) => found.lineage.eras.some((era) => era.id === id)
   const usable = ranges.filter((range) => (timeline ? range.timeline === timeline : isOwn(range.timeline)))
@@ -263,17 +289,17 @@ function describeAlternatives(cluster: Cluster, found: Holdings, { target, timel
     ...usable.filter(({ untilMs }) => untilMs < target.timeMs).map(({ untilMs }) => untilMs),
   )
   const after = Math.min(...usable.filter(({ fromMs }) => fromMs > target.timeMs).map(({ fromMs }) => fromMs))
-  const times =
-    target.timeMs < Infinity
-      ? [before, after].filter(Number.isFinite).map((ms) => new Date(ms).toISOString())
-      : []
+  const offer = (side: string, ms: number) =>
+    Number.isFinite(ms) &&
+    target.timeMs < Infinity &&
+    `The nearest ${side} time is ${commandFor(cluster, wanted, { time: new Date(ms).toISOString() })}.`
   const all = new Set(ranges.map((range) => range.timeline))
   const undone =
     timeline === '' && target.revision < Infinity ? found.lineage.eras.slice(1).map(({ id }) => id) : []
   const others = [...all].filter((id) => !isOwn(id) && id !== timeline).slice(0, 10)
   return problemsOf(
-    times.length > 0 &&
-      `The nearest restorable ${times.length > 1 ? 'times are' : 'time is'} ${times.join(' and ')}.`,
+    (!named || before > Date.parse(named.wholeUntil) + maxUncertaintyMs) && offer('earlier', before),
+    offer('later', after),
     undone.length > 0 &&
       `A restore may have undone that revision. To look for it in an earlier timeline, set "timeline" to one of: ${listed(undone, 10)}.`,
     others.length > 0 &&

@@ -77,13 +77,24 @@ export async function readWhole(files: ReadableFiles, path: string, mostBytes: n
   return Buffer.concat(chunks)
 }
 
+async function sendTo(
+  host: RemoteHost,
+  path: string,
+  [script, verb]: readonly [string, string],
+  read: () => Readable,
+  signal: AbortSignal,
+) {
+  const label = `${path} on ${host.name}`
+  const exited = await pipeTo(host, label, ['sh', '-c', script, 'files', path], read, signal)
+  if (exited.code !== 0) throw new ActionError(`${label} could not be ${verb}: ${whyFailed(exited)}.`)
+}
+
+/** Like `StoredFiles.put`, for content of any size. */
+export const putStream = (host: RemoteHost, path: string, read: () => Readable, signal: AbortSignal) =>
+  sendTo(host, path, [putScript, 'written'], read, signal)
+
 export function hostFiles(host: RemoteHost, signal: AbortSignal): StoredFiles {
   const label = (path: string): string => `${path} on ${host.name}`
-  const send = async (path: string, script: string, input: Buffer, verb: string): Promise<void> => {
-    const argv = ['sh', '-c', script, 'files', path]
-    const exited = await pipeTo(host, label(path), argv, () => Readable.from([input]), signal)
-    if (exited.code !== 0) throw new ActionError(`${label(path)} could not be ${verb}: ${whyFailed(exited)}.`)
-  }
   return {
     label,
     size: (path) => measureSize(host, path),
@@ -97,9 +108,10 @@ export function hostFiles(host: RemoteHost, signal: AbortSignal): StoredFiles {
         yield* lines
       }
     },
-    put: (path, content) => send(path, putScript, content, 'written'),
+    put: (path, content) => putStream(host, path, () => Readable.from([content]), signal),
     async remove(directory, names) {
-      await send(directory, removeScript, Buffer.from(names.map((name) => `${name}\n`).join('')), 'cleared')
+      const lines = Buffer.from(names.map((name) => `${name}\n`).join(''))
+      await sendTo(host, directory, [removeScript, 'cleared'], () => Readable.from([lines]), signal)
       return true
     },
   }

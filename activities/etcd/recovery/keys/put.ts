@@ -1,15 +1,15 @@
 import { z } from 'zod'
 import { no, yes } from '../../../common/answer.ts'
-import { collect, inOrder } from '../../../common/in-order.ts'
+import { inOrder } from '../../../common/in-order.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../../engine/action/action.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { measureSize } from '../../../host/inspect/room.ts'
 import { inTransactions, type Keyspace, type KeyWrite } from '../../access/client/keyspace.ts'
-import type { StoredKey } from '../../access/client/stored-key.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
-import { readStaged, stagedDirectory, type StagedKeys, notStaged } from './staged.ts'
+import { hostFiles } from '../../backup/snapshots/files.ts'
+import { parseStaged, stagedDirectory, type StagedKey } from './staged.ts'
 import { durableFunctions } from '../../../host/files/shell-functions.ts'
-import { keyNames } from '../../access/client/key-names.ts'
+import { KeyTally } from '../../access/client/key-names.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -53,13 +53,18 @@ const shared = {
 export const keysPut = defineAction({
   name: 'keys.put',
   title: 'restore the keys',
-  doc: 'Writes the keys staged by keys.stage to the running cluster, up to 100 per transaction. Skips any key that a client has written since keys.stage ran. Values are never written to the audit log.',
+  doc: 'Writes the keys staged by keys.stage to the running cluster, up to 125 per transaction. Skips any key that a client has written since keys.stage ran. Values are never written to the audit log.',
   needs: ['api', 'workHost'],
   ...shared,
   run: (asked, context) =>
-    writeStagedKeys(context, asked, ({ key, value, present }, now) =>
-      now?.value.equals(value) ? 'done' : { key, value, ifAt: present?.revision ?? 0 },
-    ),
+    writeStagedKeys(context, asked, async (live, batch) => {
+      const writes = batch.map(({ key, value, present }) => ({ key, value, ifAt: present?.revision ?? 0 }))
+      const held = await live.write(writes)
+      const left = writes.filter((_, at) => !held[at])
+      // An earlier attempt may have written them.
+      const now = left.length === 0 ? [] : await live.getEach(left.map(({ key }) => key))
+      return left.filter(({ value }, at) => !now[at]?.value.equals(value))
+    }),
 })
 
 export const keysUndo = defineAction({
@@ -69,32 +74,61 @@ export const keysUndo = defineAction({
   needs: ['api', 'workHost'],
   ...shared,
   run: (asked, context) =>
-    writeStagedKeys(context, asked, ({ key, value, present }, now) => {
-      if (present ? now?.value.equals(present.value) : now === undefined) return 'done'
-      return now?.value.equals(value) ? { key, value: present?.value, ifAt: now.modRevision } : 'passed'
+    writeStagedKeys(context, asked, async (live, batch) => {
+      const states = await live.getEach(batch.map(({ key }) => key))
+      const [writes, passed]: [KeyWrite[], KeyWrite[]] = [[], []]
+      for (const [at, { key, value, present }] of batch.entries()) {
+        const now = states[at]
+        if (present ? now?.value.equals(present.value) : now === undefined) continue
+        if (now?.value.equals(value)) writes.push({ key, value: present?.value, ifAt: now.modRevision })
+        else passed.push({ key })
+      }
+      for await (const some of inTransactions(writes)) {
+        const held = await live.write(some)
+        passed.push(...some.filter((_, at) => !held[at]))
+      }
+      return passed
     }),
 })
 
-type Deciding = (
-  staged: StagedKeys['keys'][number],
-  now: StoredKey | undefined,
-) => KeyWrite | 'done' | 'passed'
+/** More would only make clients wait longer for their own writes. */
+const batchesAtOnce = 4
 
-async function writeStagedKeys(context: ActionContext, asked: Staged, decide: Deciding) {
-  const { keys, clusterId } = await readStaged(context, asked)
-  const live: Keyspace = (await findHealthyEndpoint(context, asked.cluster)).keyspace(context.signal)
-  if ((await live.now()).clusterId !== clusterId)
-    throw notStaged(`${asked.cluster} had a different cluster ID when these keys were compared with it.`)
-  const decisions = await collect(inOrder(keys, 16, async (one) => decide(one, await live.get(one.key, 0))))
-  const passed: { readonly key: Buffer }[] = keys.filter((_, at) => decisions[at] === 'passed')
-  const writes = decisions.filter((one) => typeof one !== 'string')
-  let done = 0
-  for await (const batch of inTransactions(writes)) {
-    const held = await live.write(batch)
-    passed.push(...batch.filter((_, at) => !held[at]))
-    context.progress({ text: 'writing', done: (done += batch.length), total: writes.length, unit: 'entries' })
+/** `write` handles the keys of one transaction, and returns those that it skipped. */
+async function writeStagedKeys(
+  context: ActionContext,
+  { cluster, host, path }: Staged,
+  write: (live: Keyspace, batch: readonly StagedKey[]) => Promise<readonly KeyWrite[]>,
+) {
+  const live = (await findHealthyEndpoint(context, cluster)).keyspace(context.signal)
+  const files = hostFiles(context.host(host), context.signal)
+  const [{ clusterId }, total] = await Promise.all([live.now(), files.size(path)])
+  let [count, done] = [0, 0]
+  const read = async function* () {
+    for await (const chunk of files.read(path)) {
+      yield chunk
+      done += chunk.length
+    }
   }
-  return { done: keys.length - passed.length, passed: passed.length, passedNames: keyNames(passed) }
+  const passed = new KeyTally()
+  const running = new Set<Promise<unknown>>()
+  const tracked = (batch: readonly StagedKey[]) => {
+    const writing = write(live, batch).finally(() => running.delete(writing))
+    running.add(writing)
+    count += batch.length
+    return writing
+  }
+  try {
+    const batches = inTransactions(parseStaged(read(), files.label(path), { cluster, clusterId }))
+    for await (const skipped of inOrder(batches, batchesAtOnce, tracked)) {
+      for (const { key } of skipped) passed.add(key)
+      context.progress({ text: 'writing', done, total: total ?? done, unit: 'bytes' })
+    }
+  } finally {
+    // An undo must not start while a write is still on its way.
+    await Promise.allSettled(running)
+  }
+  return { done: count - passed.count, passed: passed.count, passedNames: passed.shown().names }
 }
 
 export const keysDiscard = defineAction({

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { RefusedError } from '../../../common/failure.ts'
 import type { Precondition } from '../../../engine/action/action.ts'
 import { objectIn } from '../../../kubernetes/objects.ts'
-import { type KeyRange, rangeOf } from '../../access/client/keyspace.ts'
+import { allKeys, type KeyRange, rangeOf } from '../../access/client/keyspace.ts'
 import { unlessRefused } from '../../../common/unless-refused.ts'
 
 export const selectionInputs = {
@@ -19,6 +19,9 @@ export const selectionInputs = {
 export interface KeySelection {
   /** A noun phrase that describes the selection in messages. */
   readonly text: string
+  /** The runbook input that selects them. */
+  readonly inputs: Readonly<Record<string, string>>
+  readonly isEverything?: true
   /** A range that contains all selected keys. */
   readonly range: KeyRange
   has(key: Buffer): boolean
@@ -27,7 +30,7 @@ export interface KeySelection {
 }
 
 /** The default of the API server's `--etcd-prefix`. */
-const registry = '/registry/'
+export const registry = '/registry/'
 
 /**
  * k3s and RKE2 do not start with the bootstrap key of a former token, and an old export marker would misplace the data
@@ -35,6 +38,16 @@ const registry = '/registry/'
  * `learnerProgressKey` in pkg/etcd/etcd.go.
  */
 const internalKey = /^(\/bootstrap\/[\da-f]{12}|(k3s|rke2)\/(apiaddresses|etcd\/.*)|quorate\/export)$/
+
+const isOrdinary = (key: Buffer): boolean => !internalKey.test(key.toString('latin1'))
+
+export const everyKey: KeySelection = {
+  text: 'all keys',
+  inputs: {},
+  isEverything: true,
+  range: allKeys,
+  has: isOrdinary,
+}
 
 type Selecting = Readonly<Record<keyof typeof selectionInputs, string>>
 
@@ -59,44 +72,58 @@ export function selectionOf({ key, prefix, namespace }: Selecting): KeySelection
     )
   const bytes = Buffer.from(key || prefix || `${registry}namespaces/${namespace}`)
   if (key !== '')
-    return { text: `the key ${JSON.stringify(key)}`, range: { key: bytes }, has: (one) => one.equals(bytes) }
+    return {
+      text: `the key ${JSON.stringify(key)}`,
+      inputs: { key },
+      range: { key: bytes },
+      has: (one) => one.equals(bytes),
+    }
   if (prefix !== '')
     return {
       text: `the prefix ${JSON.stringify(prefix)}`,
+      inputs: { prefix },
       range: rangeOf(bytes),
-      has: (one) => one.subarray(0, bytes.length).equals(bytes) && !internalKey.test(one.toString('latin1')),
+      has: (one) =>
+        one.length >= bytes.length && bytes.compare(one, 0, bytes.length) === 0 && isOrdinary(one),
     }
   return {
     text: `the namespace ${namespace}`,
+    inputs: { namespace },
     range: rangeOf(Buffer.from(registry)),
     namespaceKey: bytes,
-    has(one) {
-      const name = one.toString()
-      return (
-        one.equals(bytes) ||
-        (name.startsWith(registry) && objectIn(name)?.name.startsWith(`${namespace}/`) === true)
-      )
-    },
+    has: (one) => namespaceOf(one.toString('latin1')) === namespace,
   }
 }
 
+/** Returns the namespace that a key defines, or that its object is in. */
+export function namespaceOf(key: string): string | undefined {
+  const object = key.startsWith(registry) ? objectIn(key) : undefined
+  const [first, second] = object?.name.split('/') ?? []
+  return object?.kind === 'namespaces' || second !== undefined ? first : undefined
+}
+
+export type NamespacePhase = 'active' | 'terminating' | 'hidden'
+
 /**
- * Checks whether a namespace is being deleted. `get` reads another key at the same revision. Deletion first sets the
- * phase, which appears as plain text in both protobuf and JSON values.
- * Source: kubernetes, `Delete` in pkg/registry/core/namespace/storage/storage.go.
- *
- * An encrypted value hides the phase, so the `default` service account is checked instead: a controller maintains that
- * account in every active namespace, and the first deletion pass removes it. Source: Kubernetes, "Managing Service
- * Accounts".
+ * Deleting a namespace first sets its phase, which appears as plain text in both protobuf and JSON values, unless they
+ * are encrypted. Source: kubernetes, `Delete` in pkg/registry/core/namespace/storage/storage.go.
  */
-export async function isBeingDeleted(
-  namespace: { readonly key: Buffer; readonly value: Buffer | undefined } | undefined,
-  get: (key: Buffer) => unknown,
-): Promise<boolean> {
-  if (namespace?.value === undefined) return false
-  const { key, value } = namespace
-  if (value.toString('latin1', 0, 8) !== 'k8s:enc:')
-    return value.includes('\n\vTerminating') || value.includes('"phase":"Terminating"')
-  const name = key.toString().split('/').at(-1)
-  return (await get(Buffer.from(`${registry}serviceaccounts/${name}/default`))) === undefined
+export function phaseOf(value: Buffer): NamespacePhase {
+  if (value.toString('latin1', 0, 8) === 'k8s:enc:') return 'hidden'
+  return value.includes('\n\vTerminating') || value.includes('"phase":"Terminating"')
+    ? 'terminating'
+    : 'active'
+}
+
+/**
+ * Stands in for a hidden phase: a controller maintains this account in every active namespace, and the first deletion
+ * pass removes it. Source: Kubernetes, "Managing Service Accounts".
+ */
+export const accountKeyOf = (namespace: string): string => `${registry}serviceaccounts/${namespace}/default`
+
+/** Checks whether the namespace with this key is being deleted. `get` reads a value. */
+export async function isBeingDeleted(key: Buffer, get: (key: Buffer) => Promise<Buffer | undefined>) {
+  const value = await get(key)
+  if (value === undefined || phaseOf(value) !== 'hidden') return !!value && phaseOf(value) === 'terminating'
+  return (await get(Buffer.from(accountKeyOf(namespaceOf(key.toString()) ?? '')))) === undefined
 }

@@ -1,23 +1,22 @@
 import { z } from 'zod'
 import { bytesText } from '../../../../dsl/util/duration.ts'
 import { ActionError } from '../../../common/failure.ts'
-import { inOrder } from '../../../common/in-order.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { loginReadable } from '../../backup/snapshots/etcdctl-access.ts'
-import { revisionOf } from '../../backup/continuous/chain.ts'
 import { noPoint, restorePoint } from '../../backup/continuous/point.ts'
 import { type Keyspace, noLease } from '../../access/client/keyspace.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
-import { changesOf } from '../../backup/continuous/changes-of.ts'
+import { EtcdError } from '../../access/client/errors.ts'
+import { type FormerKeys, pairedKeys, withFormerKeys } from './former.ts'
 import { isUnsafeForPatroni } from '../../applications/patroni/single-keys.ts'
 import { changesDecryptable } from '../restore/changes-apply.ts'
-import { scratchLimitMs, withScratchEtcd } from '../../access/temporary/scratch.ts'
+import { scratchLimitMs } from '../../access/temporary/scratch.ts'
 import { isBeingDeleted, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
-import { maxKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
+import { maxKeyBytes, mostKeys, stagedDirectory, type StagedKey, writeStaged } from './staged.ts'
 import { durableFunctions } from '../../../host/files/shell-functions.ts'
-import { keyNames } from '../../access/client/key-names.ts'
+import { KeyTally } from '../../access/client/key-names.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -66,140 +65,95 @@ export const keysStage = defineAction({
   preconditions: [oneSelection, loginReadable, changesDecryptable],
   run: async (asked, context) => {
     const selection = selectionOf(asked)
-    const live = (await findHealthyEndpoint(context, asked.cluster)).keyspace(context.signal)
-    const former = await readFormer(context, asked, selection, live)
-    const { revision, clusterId } = await live.now()
-    await refuseTerminating(selection, former, live)
-    const groups: Record<
-      'missing' | 'overwritten' | 'kept' | 'leased' | 'patroni' | 'same',
-      StagedKeys['keys']
-    > = {
-      missing: [],
-      overwritten: [],
-      kept: [],
-      leased: [],
-      patroni: [],
-      same: [],
-    }
-    const look = async (one: FormerKey) => ({
-      ...one,
-      now: await live.get(one.key, revision),
-      isUnsafe: await isUnsafeForPatroni(live, one.key, (key) => former.get(key)?.value),
+    const endpoint = await findHealthyEndpoint(context, asked.cluster)
+    const live = endpoint.keyspace(context.signal)
+    const { host, snapshot: path, point } = asked
+    const argv = ['sh', '-c', forgetOld, 'keys', stagedDirectory(context, host), String(keptDays - 1)]
+    await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
+    const use = (former: FormerKeys) => stage(context, asked, selection, former, live)
+    if (path !== '')
+      return withFormerKeys(
+        context,
+        { cluster: clusterNamed(context.inventory, asked.cluster), host, path },
+        point,
+        selection,
+        use,
+      )
+    return use({ keyspace: live, revision: point.revision }).catch((error: unknown) => {
+      if (!(error instanceof EtcdError) || error.code !== 'compacted') throw error
+      throw new ActionError(
+        `etcd has just compacted revision ${point.revision}. Start the run again, so that it reads the backups.`,
+      )
     })
-    for await (const { key, value, now, isUnsafe } of inOrder(former.all(), 16, look)) {
-      if (value === undefined || (now && now.lease !== noLease)) groups.leased.push({ key, value: key })
-      else if (now?.value.equals(value)) groups.same.push({ key, value })
-      else if (isUnsafe) groups.patroni.push({ key, value })
-      else if (now === undefined) groups.missing.push({ key, value })
-      else if (!asked.overwrite) groups.kept.push({ key, value })
-      else
-        groups.overwritten.push({
-          key,
-          value,
-          present: { value: former.count(now.value), revision: now.modRevision },
-        })
-    }
-    const isFirst = ({ key }: { key: Buffer }) => Number(selection.namespaceKey?.equals(key) === true)
-    const keys = [...groups.missing, ...groups.overwritten].toSorted((a, b) => isFirst(b) - isFirst(a))
-    const argv = ['sh', '-c', forgetOld, 'keys', stagedDirectory(context, asked.host), String(keptDays - 1)]
-    await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
-    const content = { quorate: 'keys/1', cluster: asked.cluster, clusterId, keys } as const
-    const shown = (some: StagedKeys['keys']) => ({ count: some.length, names: keyNames(some) })
-    return {
-      path: keys.length === 0 ? '' : await writeStaged(context, asked.host, content),
-      missing: shown(groups.missing),
-      overwritten: shown(groups.overwritten),
-      kept: shown(groups.kept),
-      leased: shown(groups.leased),
-      patroni: shown(groups.patroni),
-      same: groups.same.length,
-    }
   },
 })
 
 const forgetOld = `${durableFunctions}
 [ ! -d "$1" ] || { find "$1" -name '*.json' -mtime "+$2" -exec rm -f {} + && flush "$1"; }`
 
-interface FormerKey {
-  readonly key: Buffer
-  /** Undefined for a key with a lease. */
-  readonly value: Buffer | undefined
-}
-
-/** Collects the selected keys and enforces the count and size limits. */
-class FormerKeys {
-  readonly #keys = new Map<string, FormerKey>()
-  #bytes = 0
-
-  get(key: Buffer): FormerKey | undefined {
-    return this.#keys.get(key.toString('latin1'))
-  }
-
-  set(key: Buffer, value: Buffer | undefined): void {
-    this.delete(key)
-    // Copy the buffers, because they are slices that would keep the whole response in memory.
-    this.#keys.set(key.toString('latin1'), { key: this.count(key), value: value && this.count(value) })
-  }
-
-  delete(key: Buffer): void {
-    const known = this.get(key)
-    this.#bytes -= (known?.key.length ?? 0) + (known?.value?.length ?? 0)
-    this.#keys.delete(key.toString('latin1'))
-  }
-
-  /** Counts bytes against the limit and returns a copy. */
-  count(bytes: Buffer): Buffer {
-    this.#bytes += bytes.length
-    if (this.#bytes <= maxKeyBytes && this.#keys.size < mostKeys + 1) return Buffer.from(bytes)
-    throw new ActionError(
-      `The selection exceeds ${mostKeys} keys or ${bytesText(maxKeyBytes)}. Specify a longer prefix, or use etcd-restore-to-time.`,
-    )
-  }
-
-  all(): readonly FormerKey[] {
-    return [...this.#keys.values()].toSorted((a, b) => a.key.compare(b.key))
-  }
-}
-
-async function readFormer(
+async function stage(
   context: ActionContext,
-  { cluster: name, host, point, snapshot }: z.output<typeof input>,
+  { cluster, host, overwrite }: z.output<typeof input>,
   selection: KeySelection,
+  former: FormerKeys,
   live: Keyspace,
-): Promise<FormerKeys> {
-  if (snapshot === '') return readAt(live, selection, point.revision)
-  const cluster = clusterNamed(context.inventory, name)
-  const former = await withScratchEtcd(context, { cluster, host, path: snapshot }, ({ endpoint }) =>
-    readAt(endpoint.keyspace(context.signal), selection, revisionOf({ revision: point.snapshotRevision })),
-  )
-  for await (const { revisions } of changesOf(context, cluster, point))
-    for (const [name64, value, lease] of revisions.flatMap(({ events }) => events)) {
-      const key = Buffer.from(name64, 'base64')
-      if (value === undefined) former.delete(key)
-      else if (selection.has(key))
-        former.set(key, lease === noLease ? Buffer.from(value, 'base64') : undefined)
-    }
-  return former
-}
-
-async function readAt(keyspace: Keyspace, selection: KeySelection, revision: number): Promise<FormerKeys> {
-  const former = new FormerKeys()
-  const plain: Buffer[] = []
-  for await (const { key, lease } of keyspace.list(selection.range, revision)) {
-    if (!selection.has(key)) continue
-    former.set(key, undefined)
-    if (lease === noLease) plain.push(key)
+) {
+  const formerValue = async (key: Buffer) =>
+    selection.has(key) ? (await former.keyspace.get(key, former.revision))?.value : undefined
+  await refuseTerminating(selection, formerValue, live)
+  const { namespaceKey, range } = selection
+  const total = namespaceKey ? undefined : await former.keyspace.count(range, former.revision)
+  const [missing, overwritten, kept] = [new KeyTally(), new KeyTally(), new KeyTally()]
+  const [leased, patroni] = [new KeyTally(), new KeyTally()]
+  let [same, done, bytes] = [0, 0, 0]
+  const checkSize = (): void => {
+    if (Math.max(done, total ?? 0) > mostKeys || bytes > maxKeyBytes)
+      throw new ActionError(
+        `The selection exceeds ${mostKeys} keys or ${bytesText(maxKeyBytes)}. Specify a longer prefix, or use etcd-restore-to-time.`,
+      )
   }
-  for await (const found of inOrder(plain, 16, (key) => keyspace.get(key, revision)))
-    if (found) former.set(found.key, found.value)
-  return former
+  const compared = async function* () {
+    for await (const pairs of pairedKeys(former, live, selection)) {
+      const staged: StagedKey[] = []
+      for (const [{ key, value, lease }, now] of pairs) {
+        bytes += key.length + value.length
+        if (lease !== noLease || (now && now.lease !== noLease)) leased.add(key)
+        else if (now?.value.equals(value)) same++
+        else if (await isUnsafeForPatroni(live, key, formerValue)) patroni.add(key)
+        else if (now && !overwrite) kept.add(key)
+        else {
+          ;(now ? overwritten : missing).add(key)
+          staged.push({ key, value, present: now && { value: now.value, revision: now.modRevision } })
+        }
+      }
+      done += pairs.length
+      checkSize()
+      context.progress({ text: 'comparing', done, ...(total !== undefined && { total }), unit: 'entries' })
+      yield staged
+    }
+  }
+  checkSize()
+  const { clusterId } = await live.now()
+  return {
+    path: await writeStaged(context, host, { cluster, clusterId }, compared()),
+    missing: missing.shown(),
+    overwritten: overwritten.shown(),
+    kept: kept.shown(),
+    leased: leased.shown(),
+    patroni: patroni.shown(),
+    same,
+  }
 }
 
 /** Refuses to restore a namespace that is or was being deleted, because Kubernetes would delete the objects again. */
-async function refuseTerminating({ namespaceKey, text }: KeySelection, former: FormerKeys, live: Keyspace) {
+async function refuseTerminating(
+  { namespaceKey, text }: KeySelection,
+  formerValue: (key: Buffer) => Promise<Buffer | undefined>,
+  live: Keyspace,
+) {
   if (namespaceKey === undefined) return
-  if (await isBeingDeleted(await live.get(namespaceKey, 0), (key) => live.get(key, 0)))
+  if (await isBeingDeleted(namespaceKey, async (key) => (await live.get(key, 0))?.value))
     throw new ActionError(`Kubernetes is still deleting ${text}. Wait until it is gone.`)
-  if (await isBeingDeleted(former.get(namespaceKey), (key) => former.get(key)))
+  if (await isBeingDeleted(namespaceKey, formerValue))
     throw new ActionError(`Kubernetes was already deleting ${text} at that point. Specify an earlier time.`)
 }

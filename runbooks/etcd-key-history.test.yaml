@@ -1,0 +1,10 @@
+# yaml-language-server: $schema=../docs/runbook-test.schema.json
+inputs: { cluster: demo, prefix: config/ }
+
+tests:
+  - name: the last day is read, and nothing is changed
+    given: { keys.history: { summary: Nothing happened., bursts: [], folded: [], unknown: [No times.] } }
+    expect:
+      calls: [keys.history: { prefix: config/, since: 24h }]
+      changes: []
+      outputs: { summary: Nothing happened., unknown: [No times.] }
