@@ -65,5 +65,5 @@ export async function startAll(members: number, settings: Readonly<Record<string
     recipients: [await identityToRecipient(await generateX25519Identity())],
   }
   const workerPid = Number(readFileSync(join(state, 'worker.pid'), 'utf8'))
-  return { lab, temporal: connection.client, clients, backup, store, workerPid }
+  return { lab, temporal: connection.client, clients, backup, store, workerPid, environment }
 }

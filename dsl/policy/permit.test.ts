@@ -21,6 +21,7 @@ allow:
   - { name: operators, roles: operator, may: [look, run, decide], clusters: ['!env=test'] }
   - { name: backups, roles: team-a, standing: schedule, may: run, runbooks: etcd-backup*, clusters: team=a }
   - { name: viewers, roles: team-a, may: look, clusters: staging }
+  - { name: planners, roles: team-a, may: plan, clusters: prod, runbooks: '*key*' }
   - { name: web, roles: web, may: run, hosts: [web, '!zone=a'] }
 require:
   - { name: second, harm: disruption, clusters: env=prod, roles: operator }
@@ -43,6 +44,9 @@ test.each<[string, Wish['ability'], string, readonly string[], readonly string[]
   ['bob', 'run', 'etcd-backup', ['staging', 'prod'], [], undefined],
   ['bob', 'run', 'etcd-shrink', ['staging'], [], undefined],
   ['bob', 'run', 'etcd-inspect', ['staging'], [], 'viewers'],
+  ['bob', 'run', 'etcd-key-history', ['staging'], [], undefined],
+  ['bob', 'run', 'etcd-key-history', ['prod'], [], 'planners'],
+  ['bob', 'run', 'etcd-restore-keys', ['prod'], [], undefined],
   ['bob', 'decide', 'etcd-backup', ['staging'], [], undefined],
   ['schedule', 'run', 'etcd-backup', ['staging'], [], 'backups'],
   ['alert', 'run', 'etcd-backup', ['staging'], [], undefined],

@@ -10,7 +10,7 @@ import { runCommand } from './run-command.ts'
 type CondaPackage = keyof typeof condaPackages
 
 /** The S3-compatible servers used in tests. */
-export type StoreKind = Exclude<CondaPackage, 'kubernetes-server'>
+export type StoreKind = Exclude<CondaPackage, `kubernetes-${string}`>
 
 const cached = (name: CondaPackage): string =>
   join(cacheDirectory(), `${name}-${condaPackages[name].version}`)

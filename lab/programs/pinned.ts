@@ -184,5 +184,6 @@ function wheel(
 export const condaPackages = {
   seaweedfs: { program: 'weed', version: '4.18' },
   garage: { program: 'garage', version: '2.2.0' },
+  'kubernetes-client': { program: 'kubectl', version: '1.33.4' },
   'kubernetes-server': { program: 'kube-controller-manager', version: '1.33.4' },
 } as const

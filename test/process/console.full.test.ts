@@ -178,6 +178,24 @@ outputs:
     expect(await textOf(page)).toMatch(/done.*etcd-2\s+2027-03-01T02:00:30Z\s+h3.*ada \(verified\)/s)
   })
 
+  test('the page of a cluster shows a deletion, and its button plans the restore', async () => {
+    const client = otherClient(world.endpoints[0] ?? '')
+    for (const name of ['<b>', 'c']) await client.put(`/shop/${name}`).value('a price')
+    await client.delete().prefix('/shop/')
+    client.close()
+    const ada = await logIn('ada', '/clusters/demo', phone)
+    await button(ada, 'Show the last day').click()
+    const burst = ada.locator('.box', { hasText: '2 deleted' })
+    expect(await burst.innerText()).toContain('"/shop/<b>"')
+    await expectUsable(ada, 'history-phone')
+    await burst.getByRole('button').click()
+    await button(ada, /^Start/).waitFor()
+    expect(await textOf(ada)).toMatch(/prefix\W+\/shop\/.*revision/s)
+    const bob = await logIn('bob', '/clusters/demo')
+    expect(await textOf(bob)).not.toContain('/shop/')
+    await Promise.all([ada.close(), bob.close()])
+  })
+
   campaignTest('a click on the axis fills in the form, which restores a deleted key', async () => {
     const client = otherClient(world.endpoints[0] ?? '')
     await client.put('/app/setting').value('42')

@@ -1,7 +1,10 @@
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { apiServerPort } from '../../../lab/hosts/kubeadm/kubeadm.ts'
 import { hostAndPort } from '../../../lab/hosts/names.ts'
 import { createKubernetesClient, type KubernetesClient } from '../../../lab/kubernetes-client.ts'
+import { condaProgram, provideConda } from '../../../lab/programs/conda-programs.ts'
 import { approve } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { until } from '../../support/until.ts'
@@ -29,6 +32,7 @@ describeOnKubeadm('a namespace that is deleted under running controllers', () =>
   }
 
   beforeAll(async () => {
+    expect(await provideConda('kubernetes-client', console.error)).toBeUndefined()
     world = await startHostsWorld({ kubeadm: true, controllers: true, spares: 0 })
     api = createKubernetesClient(
       hostAndPort(world.lab.host('h1').address, apiServerPort),
@@ -103,15 +107,31 @@ describeOnKubeadm('a namespace that is deleted under running controllers', () =>
     // Each Deployment gets a ReplicaSet and a pod, and the namespace gets the ConfigMap kube-root-ca.crt.
     await until('the controllers to add their objects', async () => (await list()).length === 61, 180_000)
     const before = await list()
-    await ask('DELETE', `/api/v1/namespaces/${name}`)
-    await until(
-      'the namespace to be gone',
-      async () => (await ask('GET', `/api/v1/namespaces/${name}`)).code === 404,
-      180_000,
+    const kubeconfig = world.lab.kubernetes?.kubeconfig ?? ''
+    await promisify(execFile)(condaProgram('kubernetes-client') ?? '', [
+      '--kubeconfig',
+      kubeconfig,
+      'delete',
+      'namespace',
+      name,
+    ])
+    const { outputs } = await (await world.start('etcd-key-history', { cluster: 'demo' })).result()
+    expect(outputs['bursts']).toContainEqual(
+      expect.objectContaining({
+        namespace: name,
+        kinds: expect.objectContaining({ namespaces: 1, serviceaccounts: 1 }),
+        inputs: { namespace: name, revision: expect.any(String) },
+      }),
     )
+    expect(outputs['notShown']).toContainEqual(expect.stringContaining('leases, Events'))
 
     const run = await world.start('etcd-restore-keys', { cluster: 'demo', namespace: name })
-    expect(await approve(run)).toContain('kube-controller-manager will be stopped on h1, h2, h3')
+    expect(await approve(run)).toMatch(
+      new RegExp(
+        `The namespace ${name} was deleted.*kube-controller-manager will be stopped on h1, h2, h3`,
+        's',
+      ),
+    )
     await run.result()
     const endMs = Date.now() + 120_000
     const isEncrypted = await shell(

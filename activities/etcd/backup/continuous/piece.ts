@@ -1,5 +1,5 @@
 import { promisify } from 'node:util'
-import { gunzip, gzip } from 'node:zlib'
+import { gunzip, gunzipSync, gzip } from 'node:zlib'
 import { z } from 'zod'
 import { tryParseJson } from '../../../common/as-json.ts'
 import { collect } from '../../../common/in-order.ts'
@@ -143,6 +143,10 @@ export async function encodeSegment(
 /** Node limits strings to 512 MiB. A single revision gets that large only if it deletes millions of keys. */
 export const maxSegmentBytes = 500 * 2 ** 20
 
+/** A day has 86,400 small segments, and the thread pool would take longer than the work. */
+const unpacked = async (bytes: Buffer): Promise<Buffer> =>
+  (bytes.length < 65_536 ? gunzipSync : promisify(gunzip))(bytes, { maxOutputLength: maxSegmentBytes })
+
 /** Returns a segment's contents, or the reason it is damaged. Throws `ActionError` if it cannot be decrypted. */
 export async function decodeSegment(
   piece: ChangeSegment,
@@ -151,7 +155,7 @@ export async function decodeSegment(
 ): Promise<SegmentContent | string> {
   if (!sha256Of(bytes).startsWith(piece.digest)) return 'it was modified after it was written'
   const packed = await transformed(bytes, decrypt)
-  const text = await promisify(gunzip)(packed, { maxOutputLength: maxSegmentBytes }).catch(() => '')
+  const text = await unpacked(packed).catch(() => '')
   const { data } = content.safeParse(tryParseJson(text.toString()))
   if (data === undefined) return 'its contents cannot be read'
   const isAsNamed =

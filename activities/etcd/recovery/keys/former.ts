@@ -1,9 +1,15 @@
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
-import { type KeyRange, type Keyspace, type KeyWrite, noLease } from '../../access/client/keyspace.ts'
+import {
+  inTransactions,
+  type KeyRange,
+  type Keyspace,
+  type KeyWrite,
+  noLease,
+} from '../../access/client/keyspace.ts'
 import type { StoredKey } from '../../access/client/stored-key.ts'
 import { scratchLimitMs, withScratchEtcd } from '../../access/temporary/scratch.ts'
-import { writeAll } from '../../applications/leases/rewrite.ts'
+import { collect, inOrder } from '../../../common/in-order.ts'
 import { revisionOf } from '../../backup/continuous/chain.ts'
 import { changesOf } from '../../backup/continuous/changes-of.ts'
 import type { RestorePoint } from '../../backup/continuous/point.ts'
@@ -15,7 +21,7 @@ export interface FormerKeys {
   readonly revision: number
 }
 
-const batchBytes = 8 * 2 ** 20
+const batchBytes = 32 * 2 ** 20
 
 /** Starts a temporary etcd from a backup, and applies the later changes to the selected keys. */
 export function withFormerKeys<Result>(
@@ -33,13 +39,15 @@ export function withFormerKeys<Result>(
     const lease = await keyspace.grantLease(scratchLimitMs / 1000)
     const batch = new Map<string, KeyWrite>()
     let bytes = 0
+    const flush = async (): Promise<void> => {
+      await collect(inOrder(inTransactions(batch.values()), 4, (some) => keyspace.write(some)))
+      batch.clear()
+      bytes = 0
+    }
     const add = async (write: KeyWrite): Promise<void> => {
       batch.set(write.key.toString('latin1'), write)
       bytes += write.key.length + (write.value?.length ?? 0) + 300
-      if (bytes < batchBytes) return
-      await writeAll(keyspace, batch.values())
-      batch.clear()
-      bytes = 0
+      if (bytes > batchBytes) await flush()
     }
     const leased = { value: Buffer.alloc(0), lease }
     for await (const { key, lease: own } of keyspace.list(selection.range, start))
@@ -56,7 +64,7 @@ export function withFormerKeys<Result>(
       if (done > 0)
         context.progress({ text: 'applying changes', done, total: point.revision - start, unit: 'entries' })
     }
-    await writeAll(keyspace, batch.values())
+    await flush()
     return use({ keyspace, revision: (await keyspace.now()).revision })
   })
 }

@@ -28,7 +28,7 @@ export const lastDeletion = z.strictObject({
 
 export const noDeletion = blankOf(lastDeletion)
 
-/** Older history is read only if no burst stands out in the recent past. */
+/** The last day is read only if no burst stands out in the last hour, and more only if that day has none. */
 const searched = [
   { revisions: 20_000, ms: 3_600_000 },
   { revisions: 200_000, ms: 86_400_000 },
@@ -56,7 +56,7 @@ export async function findLastDeletion(
     const survey = await surveyKeys(context, sources, selection, { after, last })
     const choice = choose(survey, selection)
     found = { survey, burst: choice?.burst, after }
-    if (choice?.standsOut && !choice.burst.isCut) break
+    if (choice && !choice.burst.isCut && (choice.standsOut || after === starts[1])) break
   }
   const { survey, burst, after = 1 } = found ?? {}
   const unread = survey ? unreadTexts(survey, sources.problems) : []
