@@ -3,7 +3,7 @@ import { catalogue } from '../activities/catalogue.ts'
 import { readExportMarker, timelineOfExport } from '../activities/etcd/backup/snapshots/exported.ts'
 import { tokenFits, tokenHosts } from '../activities/etcd/backup/snapshots/server-token.ts'
 import { withInventoryNames } from '../activities/etcd/access/client/member-names.ts'
-import { selectionOf } from '../activities/etcd/recovery/keys/selection.ts'
+import { selectionOf } from '../activities/etcd/recovery/history/selection.ts'
 import { managedRemedies } from '../activities/etcd/diagnosis/rules/managed.ts'
 import { findUnavailableStep, whyActionUnavailable } from '../dsl/inventory/availability.ts'
 import { readInventory } from '../dsl/inventory/inventory-file.ts'
@@ -46,6 +46,7 @@ test('exactly these runbooks are available for a managed cluster', async () => {
     'etcd-inspect',
     'etcd-backup',
     'etcd-backup-drill',
+    'etcd-key-history',
     'etcd-restore-keys',
     'etcd-undo-keys',
   ]

@@ -21,7 +21,7 @@ allow:
   - { name: operators, roles: operator, may: [look, run, decide], clusters: ['!env=test'] }
   - { name: backups, roles: team-a, standing: schedule, may: run, runbooks: etcd-backup*, clusters: team=a }
   - { name: viewers, roles: team-a, may: look, clusters: staging }
-  - { name: planners, roles: team-a, may: plan, clusters: prod, runbooks: '*key*' }
+  - { name: planners, roles: web, may: plan, clusters: prod, runbooks: '*key*' }
   - { name: web, roles: web, may: run, hosts: [web, '!zone=a'] }
 require:
   - { name: second, harm: disruption, clusters: env=prod, roles: operator }
@@ -45,8 +45,8 @@ test.each<[string, Wish['ability'], string, readonly string[], readonly string[]
   ['bob', 'run', 'etcd-shrink', ['staging'], [], undefined],
   ['bob', 'run', 'etcd-inspect', ['staging'], [], 'viewers'],
   ['bob', 'run', 'etcd-key-history', ['staging'], [], undefined],
-  ['bob', 'run', 'etcd-key-history', ['prod'], [], 'planners'],
-  ['bob', 'run', 'etcd-restore-keys', ['prod'], [], undefined],
+  ['eve', 'run', 'etcd-key-history', ['prod'], [], 'planners'],
+  ['eve', 'run', 'etcd-restore-keys', ['prod'], [], undefined],
   ['bob', 'decide', 'etcd-backup', ['staging'], [], undefined],
   ['schedule', 'run', 'etcd-backup', ['staging'], [], 'backups'],
   ['alert', 'run', 'etcd-backup', ['staging'], [], undefined],

@@ -13,7 +13,7 @@ import { collect, inOrder } from '../../../common/in-order.ts'
 import { revisionOf } from '../../backup/continuous/chain.ts'
 import { changesOf } from '../../backup/continuous/changes-of.ts'
 import type { RestorePoint } from '../../backup/continuous/point.ts'
-import type { KeySelection } from './selection.ts'
+import type { KeySelection } from '../history/selection.ts'
 
 /** The state of the keys at a restore point. */
 export interface FormerKeys {

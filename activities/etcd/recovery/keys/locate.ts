@@ -5,10 +5,10 @@ import { defineAction } from '../../../engine/action/action.ts'
 import { requirePoint, targetInputs, readRestoreTarget } from '../../backup/continuous/find-point.ts'
 import { latest, noPoint, restorePoint } from '../../backup/continuous/point.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
-import { findLastDeletion, historyCommand, lastDeletion, noDeletion } from './history/last-deletion.ts'
-import { hasRevision } from './history/sources.ts'
-import { restoreKeysRunbook } from './history/wording.ts'
-import { selectionInputs, selectionOf } from './selection.ts'
+import { findLastDeletion, historyCommand, lastDeletion, noDeletion } from '../history/last-deletion.ts'
+import { hasRevision } from '../history/sources.ts'
+import { restoreKeysRunbook } from '../history/wording.ts'
+import { selectionInputs, selectionOf } from '../history/selection.ts'
 
 export const keysLocate = defineAction({
   name: 'keys.locate',

@@ -13,7 +13,13 @@ import { type FormerKeys, pairedKeys, withFormerKeys } from './former.ts'
 import { isUnsafeForPatroni } from '../../applications/patroni/single-keys.ts'
 import { changesDecryptable } from '../restore/changes-apply.ts'
 import { scratchLimitMs } from '../../access/temporary/scratch.ts'
-import { isBeingDeleted, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
+import {
+  isBeingDeleted,
+  type KeySelection,
+  oneSelection,
+  selectionInputs,
+  selectionOf,
+} from '../history/selection.ts'
 import { maxKeyBytes, mostKeys, stagedDirectory, type StagedKey, writeStaged } from './staged.ts'
 import { durableFunctions } from '../../../host/files/shell-functions.ts'
 import { KeyTally } from '../../access/client/key-names.ts'

@@ -1,14 +1,14 @@
 import { z } from 'zod'
-import type { Cluster } from '../../../../../dsl/inventory/inventory.ts'
-import { countOf, isoTime, filled } from '../../../../../dsl/util/text.ts'
-import { keyHistory } from '../../../../../views/key-history.ts'
-import { attempt, InputError, RefusedError } from '../../../../common/failure.ts'
-import { clusterNamed } from '../../../../common/look-up.ts'
-import { defineAction } from '../../../../engine/action/action.ts'
-import { readMoment } from '../../../backup/continuous/find-point.ts'
-import { findServingFollower } from '../../../quorum/status/serving-endpoint.ts'
-import { everyKey, selectionInputs, selectionOf } from '../selection.ts'
-import { sizeOf } from './bursts.ts'
+import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
+import { countOf, isoTime, filled } from '../../../../dsl/util/text.ts'
+import { keyHistory } from '../../../../views/key-history.ts'
+import { attempt, InputError, RefusedError } from '../../../common/failure.ts'
+import { clusterNamed } from '../../../common/look-up.ts'
+import { defineAction } from '../../../engine/action/action.ts'
+import { readMoment } from '../../backup/continuous/find-point.ts'
+import { findServingFollower } from '../../quorum/status/serving-endpoint.ts'
+import { everyKey, selectionInputs, selectionOf } from './selection.ts'
+import { changesIn } from './bursts.ts'
 import { findSources, type HistorySources, revisionBefore } from './sources.ts'
 import { type HistoryPeriod, mostRevisions, surveyKeys } from './survey.ts'
 import { burstView, shownBursts, unreadTexts } from './wording.ts'
@@ -52,7 +52,7 @@ export const keysHistory = defineAction({
     const total = (count: (burst: (typeof others)[number]) => number, some = survey.bursts) =>
       some.reduce((sum, burst) => sum + count(burst), 0)
     const { leased, routine } = survey.folded
-    const found = `${countOf(total(sizeOf), 'change')} in ${countOf(survey.bursts.length, 'burst')}, including ${countOf(
+    const found = `${countOf(total(changesIn), 'change')} in ${countOf(survey.bursts.length, 'burst')}, including ${countOf(
       total(({ deleted }) => deleted),
       'deletion',
     )}`
@@ -62,7 +62,7 @@ export const keysHistory = defineAction({
       folded: [
         ...filled([
           others.length > 0 &&
-            `${countOf(others.length, 'smaller burst')} with ${countOf(total(sizeOf, others), 'change')}, including ${countOf(
+            `${countOf(others.length, 'smaller burst')} with ${countOf(total(changesIn, others), 'change')}, including ${countOf(
               total(({ deleted }) => deleted, others),
               'deletion',
             )}. To see them, specify a shorter period or a longer prefix.`,

@@ -1,6 +1,6 @@
-import { objectIn } from '../../../../kubernetes/objects.ts'
-import { maxUncertaintyMs } from '../../../backup/continuous/piece.ts'
-import { accountKeyOf, type NamespacePhase, namespaceOf, registry } from '../selection.ts'
+import { objectIn } from '../../../kubernetes/objects.ts'
+import { maxUncertaintyMs } from '../../backup/continuous/piece.ts'
+import { accountKeyOf, type NamespacePhase, namespaceOf, registry } from './selection.ts'
 
 /** Groups changes into bursts. docs/reference/backup-storage.md defines them. Keys are strings of bytes (Latin-1). */
 
@@ -57,7 +57,7 @@ const pausesBetween = (early: RevisionMark, late: RevisionMark): number =>
     ? Math.abs(late.beforeMs - early.beforeMs) / pauseMs
     : Math.max((late.afterMs - early.beforeMs) / pauseMs, (late.revision - early.revision) / pauseRevisions)
 
-export const sizeOf = ({ created, changed, deleted }: Burst): number => created + changed + deleted
+export const changesIn = ({ created, changed, deleted }: Burst): number => created + changed + deleted
 
 interface OpenBurst {
   readonly burst: Burst
@@ -167,11 +167,11 @@ export class BurstFinder {
     const [slot, writes] = [this.#slot, this.#writes]
     if (!slot) return
     this.#slot = undefined
-    const sizes = [sizeOf(slot), writes?.slotSize ?? 0]
+    const sizes = [changesIn(slot), writes?.slotSize ?? 0]
     const isAlike = Math.max(...sizes) < 10 * Math.min(...sizes)
     if (!writes || !isAlike || pausesBetween(writes.burst.last, slot.first) > 1) {
       if (writes) this.#bursts.push(writes.burst)
-      this.#writes = { burst: slot, slotSize: sizeOf(slot) }
+      this.#writes = { burst: slot, slotSize: changesIn(slot) }
       return
     }
     const { burst } = writes
@@ -181,7 +181,7 @@ export class BurstFinder {
     burst.names = [...new Set([...burst.names, ...slot.names])].slice(0, mostNames)
     burst.shared = sharedStart(burst.shared, slot.shared)
     for (const [kind, count] of slot.kinds ?? []) countKind(burst, kind, count)
-    this.#writes = { burst, slotSize: sizeOf(slot) }
+    this.#writes = { burst, slotSize: changesIn(slot) }
   }
 
   #closeWrites(): void {

@@ -1,11 +1,12 @@
-import { RefusedError } from '../../../../common/failure.ts'
-import type { ActionContext } from '../../../../engine/action/action.ts'
-import { unimportantKeys } from '../../../../kubernetes/objects.ts'
-import { EtcdError } from '../../../access/client/errors.ts'
-import { noLease } from '../../../access/client/keyspace.ts'
-import { type KeySelection, phaseOf, registry } from '../selection.ts'
+import { RefusedError } from '../../../common/failure.ts'
+import type { ActionContext } from '../../../engine/action/action.ts'
+import { unimportantKeys } from '../../../kubernetes/objects.ts'
+import { EtcdError } from '../../access/client/errors.ts'
+import { noLease } from '../../access/client/keyspace.ts'
+import { type KeySelection, phaseOf, registry } from './selection.ts'
 import { type Burst, BurstFinder, type KeyChange, type RevisionMark } from './bursts.ts'
-import { type HistorySources, type KeyEvent, markOf, readHistory } from './sources.ts'
+import { type KeyEvent, readPastRevisions } from './read.ts'
+import { type HistorySources, revisionMarkOf } from './sources.ts'
 
 /** The most revisions that one survey reads, and the most keys that it keeps track of. */
 export const [mostRevisions, mostTracked] = [2_000_000, 2_000_000]
@@ -38,7 +39,7 @@ export async function surveyKeys(
   const finders = new Map<string, BurstFinder>()
   const gaps: [from: number, last: number][] = []
   const folded = { leased: 0, routine: 0 }
-  let edge: RevisionMark | undefined = after > 1 ? markOf(sources, after) : undefined
+  let edge: RevisionMark | undefined = after > 1 ? revisionMarkOf(sources, after) : undefined
   const finderOf = (key: string): BurstFinder => {
     const top = selection.isEverything ? topOf(key) : ''
     const name = finders.has(top) || finders.size < mostTops ? top : key.slice(0, 1)
@@ -79,7 +80,7 @@ export async function surveyKeys(
     for (const [finder, some] of groups) finder.add(mark, some)
   }
   let nextMs = 0
-  for await (const part of readHistory(context, sources, [after, last], select)) {
+  for await (const part of readPastRevisions(context, sources, [after, last], select)) {
     if ('edge' in part) {
       ;({ edge } = part)
       gaps.push([gaps.at(-1)?.[1] === part.from - 1 ? (gaps.pop()?.[0] ?? 0) : part.from, edge.revision])

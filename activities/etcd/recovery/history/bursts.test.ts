@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
-import { seed } from '../../../../../test/support/breadth.ts'
-import { BurstFinder, chooseBurst, type KeyChange, sizeOf } from './bursts.ts'
+import { seed } from '../../../../test/support/breadth.ts'
+import { BurstFinder, chooseBurst, type KeyChange, changesIn } from './bursts.ts'
 
 /** A revision: the seconds since the last one, and its changes, such as `+a`, `~a` and `-a`. */
 type Step = readonly [seconds: number, ...changes: string[]]
@@ -153,7 +153,9 @@ test('each change is in one burst, and every missing key is either restored or c
         return [seconds, ...changes]
       })
       const { finder, bursts, chosen } = find(steps, isTimed)
-      expect(bursts.reduce((sum, burst) => sum + sizeOf(burst), 0)).toBe(steps.flat().length - steps.length)
+      expect(bursts.reduce((sum, burst) => sum + changesIn(burst), 0)).toBe(
+        steps.flat().length - steps.length,
+      )
       for (const { first, names } of bursts.filter(({ deleted }) => deleted > 0))
         expect([...(states[first.revision - 2] ?? [])]).toEqual(expect.arrayContaining(names))
       if (!chosen) return expect(steps.flat().join()).not.toContain('-')

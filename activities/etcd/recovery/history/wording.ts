@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer'
-import { commandText } from '../../../../../dsl/program/named-command.ts'
-import { listed } from '../../../../../dsl/util/near.ts'
-import { countOf, isoTime, filled } from '../../../../../dsl/util/text.ts'
-import type { KeyBurst } from '../../../../../views/key-history.ts'
-import { keyText } from '../../../access/client/key-names.ts'
-import type { KeySelection } from '../selection.ts'
-import { type Burst, isTimed, sizeOf } from './bursts.ts'
+import { commandText } from '../../../../dsl/program/named-command.ts'
+import { listed } from '../../../../dsl/util/near.ts'
+import { countOf, isoTime, filled } from '../../../../dsl/util/text.ts'
+import type { KeyBurst } from '../../../../views/key-history.ts'
+import { keyText } from '../../access/client/key-names.ts'
+import type { KeySelection } from './selection.ts'
+import { type Burst, isTimed, changesIn } from './bursts.ts'
 import type { KeySurvey } from './survey.ts'
 
 export const restoreKeysRunbook = 'etcd-restore-keys'
@@ -70,7 +70,11 @@ export function shownBursts(bursts: readonly Burst[]): readonly Burst[] {
       .filter((burst) => size(burst) > 0)
       .toSorted((a, b) => size(b) - size(a))
       .slice(0, most)
-  const some = [...largest(({ deleted }) => deleted, 8), ...largest(sizeOf, 6), ...latest.slice(0, mostShown)]
+  const some = [
+    ...largest(({ deleted }) => deleted, 8),
+    ...largest(changesIn, 6),
+    ...latest.slice(0, mostShown),
+  ]
   return [...new Set(some)].slice(0, mostShown).toSorted((a, b) => b.first.revision - a.first.revision)
 }
 
