@@ -8,3 +8,7 @@ tests:
       calls: [keys.history: { prefix: config/, since: 24h }]
       changes: []
       outputs: { summary: Nothing happened., unknown: [No times.] }
+
+  - name: a bad input leaves no run waiting
+    given: { keys.history: { refused: That is not a time. } }
+    expect: { end: failed, waits: [] }

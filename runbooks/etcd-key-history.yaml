@@ -23,6 +23,7 @@ cluster: ${{ inputs.cluster }}
 steps:
   - id: history
     uses: keys.history
+    onFailure: fail
     with:
       key: ${{ inputs.key }}
       prefix: ${{ inputs.prefix }}

@@ -7,7 +7,7 @@ given:
     inHistory: true
     point: { revision: 90, text: The history., ownership: own }
     workHost: ''
-    deletion: { brief: '', text: '', stayingText: '', stayingBrief: '', doubt: '' }
+    deletion: { brief: '', text: '', stayingText: '', stayingBrief: '', doubt: '', doubtBrief: '' }
   snapshot.distribute: { paths: { host-2: /tmp/s } }
   keys.stage:
     path: /keys/run.json
@@ -17,6 +17,7 @@ given:
     kept: { count: 1, names: ['"config/c"'] }
     leased: { count: 0, names: [] }
     same: 4
+    objects: 2
   keys.put: { done: 2, passedNames: [] }
   kubernetes.inspect:
     hosts: [{ host: host-1, reachable: true, kubelet: true, runs: [kube-controller-manager], waits: [], unmanaged: [] }]
@@ -43,6 +44,7 @@ tests:
                 stayingText: 9 keys will stay missing.,
                 stayingBrief: '',
                 doubt: '',
+                doubtBrief: '',
               },
           },
       }
@@ -102,3 +104,14 @@ tests:
     expect:
       waits: [{ at: consent, message: cannot stop kube-controller-manager on host-1 }]
       never: [kubernetes.stop]
+
+  - name: a prefix that includes Kubernetes objects stops them too
+    inputs: { prefix: / }
+    decide: [approve]
+    expect: { includes: [kubernetes.stop, keys.put, kubernetes.start] }
+
+  - name: but not if no object is restored
+    inputs: { prefix: '', everything: true }
+    given: { keys.stage: { objects: 0 } }
+    decide: [approve]
+    expect: { never: [kubernetes.stop] }

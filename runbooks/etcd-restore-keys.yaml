@@ -4,8 +4,8 @@ name: etcd-restore-keys
 title: Restore keys while the cluster is running
 situation: Data was deleted or corrupted by mistake
 description: |
-  The run reads an earlier state of a key, a prefix or a Kubernetes namespace: by default, the state before the latest
-  burst of deletions. It uses the cluster's own history if possible, and otherwise the backups. etcd-key-history shows
+  The run reads an earlier state of a key, a prefix, a Kubernetes namespace or all keys: by default, the state before
+  the latest burst of deletions. It uses the cluster's own history if possible, and otherwise the backups. etcd-key-history shows
   the bursts. The run shows which keys would be restored and asks for approval. It writes
   only missing keys unless `overwrite` is set, and skips any key that a client has written in the meantime. Keys with a
   lease are not restored, nor are the internal keys of k3s and RKE2.
@@ -23,6 +23,7 @@ inputs:
       default: '',
       description: Restore this Kubernetes namespace and its objects,
     }
+  everything: { type: boolean, choice: Keys to restore, default: false, description: Restore all keys }
   time:
     type: string
     pick: time
@@ -56,6 +57,7 @@ checks:
       key: ${{ inputs.key }}
       prefix: ${{ inputs.prefix }}
       namespace: ${{ inputs.namespace }}
+      everything: ${{ inputs.everything }}
       time: ${{ inputs.time }}
       revision: ${{ inputs.revision }}
       timeline: ${{ inputs.timeline }}
@@ -75,7 +77,7 @@ checks:
       controllers: ${{ [""].take(0) }}
       unstopped: ''
   - id: kubernetes # The garbage collector caches missing owners until it is restarted.
-    if: inputs.namespace != "" || (inputs.key + inputs.prefix).startsWith("/registry")
+    if: (inputs.key + inputs.prefix).startsWith("/registry/") || (inputs.key == "" && "/registry/".startsWith(inputs.prefix))
     steps:
       - id: plane
         uses: kubernetes.inspect
@@ -115,6 +117,7 @@ steps:
       key: ${{ inputs.key }}
       prefix: ${{ inputs.prefix }}
       namespace: ${{ inputs.namespace }}
+      everything: ${{ inputs.everything }}
       point: ${{ steps.found.point }}
       snapshot: ${{ vars.snapshot }}
       overwrite: ${{ inputs.overwrite }}
@@ -122,6 +125,8 @@ steps:
   - if: vars.snapshot != ""
     uses: snapshot.discard
   - set:
+      controllers: '${{ steps.staged.objects > 0 ? vars.controllers : [] }}'
+      unstopped: '${{ steps.staged.objects > 0 ? vars.unstopped : "" }}'
       skipped: ${{ steps.staged.kept.count + steps.staged.leased.count + steps.staged.patroni.count }}
       reasons: >-
         ${{ steps.staged.kept.count == 0 ? "" :
@@ -142,20 +147,22 @@ steps:
           There are no keys to restore. ${{ steps.found.deletion.text }} ${{ steps.found.point.text }} ${{ vars.others }}
           ${{ steps.found.deletion.stayingText }}
   - id: consent
-    name: restore ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys
+    name: >-
+      restore ${{ steps.staged.missing.count + steps.staged.overwritten.count }}
+      ${{ steps.staged.missing.count + steps.staged.overwritten.count == 1 ? "key" : "keys" }}
     approve:
       covers: { harm: change }
       consequences:
         - { kind: problem, text: '${{ steps.found.deletion.text }}', brief: '${{ steps.found.deletion.brief }}' }
         - kind: change
           brief: >-
-            restore ${{ steps.staged.missing.count }} missing keys as of revision
+            restore ${{ steps.staged.missing.count }} missing key${{ steps.staged.missing.count == 1 ? "" : "s" }} as of revision
             ${{ steps.found.point.revision }}${{ steps.staged.missing.count == 0 ? "" : ": " +
             steps.staged.missing.names.take(3).join(", ") }}${{ steps.staged.missing.count > 3 ? ", …" : "." }}
           text: >-
             restore keys in ${{ inputs.cluster }} from this state: ${{ steps.found.point.text }}
             ${{ steps.staged.missing.count }} missing keys will be created. ${{ steps.staged.missing.names.join(", ") }}
-        - { kind: warning, text: '${{ steps.found.deletion.doubt }}', brief: part of the history is missing. }
+        - { kind: warning, text: '${{ steps.found.deletion.doubt }}', brief: '${{ steps.found.deletion.doubtBrief }}' }
         - kind: warning
           text: ${{ steps.found.deletion.stayingText }}
           brief: ${{ steps.found.deletion.stayingBrief }}

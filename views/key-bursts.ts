@@ -26,7 +26,7 @@ export const burstCounts = ({ namespace, deleted, changed, created }: KeyBurst):
   ]).join(', ')
 
 export function kindsText({ kinds }: KeyBurst, most = 6): string {
-  const all = Object.entries(kinds).map(([kind, count]) => `${count} ${kind}`)
+  const all = Object.entries(kinds).map(([kind, count]) => `${kind} (${count})`)
   return filled([...all.slice(0, most), all.length > most && countOf(all.length - most, 'more kind')]).join(
     ', ',
   )
@@ -37,4 +37,5 @@ export const burstLine = (burst: KeyBurst): string =>
     `${burst.time} ${revisionsText(burst)}: ${burstCounts(burst)}.`.trim(),
     kindsText(burst) && `By kind: ${kindsText(burst)}.`,
     `Keys: ${burst.keys.slice(0, 3).join(', ')}${burst.keys.length > 3 ? ', …' : '.'}`,
+    burst.obstacle,
   ]).join(' ')

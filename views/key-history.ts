@@ -12,7 +12,10 @@ export const keyBurst = z.strictObject({
   kinds: z.record(z.string(), z.int()).describe('The numbers of those keys by Kubernetes kind'),
   namespace: z.string().describe('The Kubernetes namespace that was deleted; "" for other bursts'),
   inputs: z.record(z.string(), z.string()).describe('The inputs of `command`, except the cluster'),
-  command: z.string().describe('Restores the state before the burst; "" if it only created keys'),
+  command: z
+    .string()
+    .describe('Restores the state before the burst; "" if it only created keys, or has an obstacle'),
+  obstacle: z.string().describe('Why that state cannot be restored; "" if nothing is known against it'),
 })
 
 export type KeyBurst = z.output<typeof keyBurst>

@@ -27,6 +27,7 @@ test('of the library, only these may start without a person', () => {
     'etcd-backup',
     'etcd-backup-drill',
     'etcd-inspect',
+    'etcd-key-history',
     'etcd-maintenance',
     'etcd-rolling-restart',
     'etcd-start-members',

@@ -121,3 +121,11 @@ test('wide characters take two columns in tables, cuts and wraps', () => {
   expect(fitted('東京都の夜', 6)).toBe('東京…')
   expect(wrapped('東'.repeat(7), 10)).toEqual(['東'.repeat(5), '東東'])
 })
+
+test('a command is not wrapped if it fits on a line', () => {
+  expect(wrapped('Then use `quorate run x -c y`. It works.', 24)).toEqual([
+    'Then use',
+    '`quorate run x -c y`. It',
+    'works.',
+  ])
+})

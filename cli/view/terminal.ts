@@ -122,7 +122,11 @@ export function fittedStyled(line: string, columns: number): string {
 export function wrapped(text: string, columns: number): readonly string[] {
   const width = Math.max(columns, 10)
   const lines: string[] = []
-  for (const word of plainLine(text).split(' ')) {
+  // A command stays on one line if it fits, so that it can be copied.
+  const words = [...`${plainLine(text)} `.matchAll(/(`quorate [^`]{1,300}`[^ ]*|[^ ]*) /g)].flatMap(
+    ([, word = '']) => (widthOf(word) <= width ? word : word.split(' ')),
+  )
+  for (const word of words) {
     const line = lines.at(-1)
     if (line !== undefined && widthOf(line) + 1 + widthOf(word) <= width)
       lines[lines.length - 1] = `${line} ${word}`

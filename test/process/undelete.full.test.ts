@@ -1,7 +1,9 @@
+import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Etcd3 } from 'etcd3'
 import fc from 'fast-check'
+import { parseSegmentName } from '../../activities/etcd/backup/continuous/piece.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { inCampaign, sampled, seed } from '../support/breadth.ts'
 import { startFollower } from '../support/changes.ts'
@@ -99,6 +101,16 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     )
   })
 
+  test('a deletion of all keys is one burst, and binary keys come back', async () => {
+    const keys = [Buffer.from([0xff, 0xfe, 0x2f, 0]), Buffer.from('a/`b`'), Buffer.from('/c/d')]
+    for (const key of keys) await client.put(key).value('')
+    await client.delete().all()
+    const { bursts } = await at.act('keys.history')
+    expect(bursts[0]).toMatchObject({ inputs: { everything: 'true' } })
+    await restore({ everything: true })
+    expect(await client.getAll().keyBuffers()).toEqual(expect.arrayContaining(keys))
+  })
+
   test('without a continuous backup, a time is refused once the snapshot is out of date', async () => {
     setBackup(at.lab.inventory, { host: 'h2', directory: join(at.root, 'vault') })
     const { revision } = await at.act('etcd.backup')
@@ -171,5 +183,29 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
       }),
       { seed, numRuns: inCampaign ? 40 : 5, endOnFailure: true },
     )
+  })
+
+  test('a damaged segment within a burst loses none of it, and later bursts offer no command', async () => {
+    await each(30, (index) => client.put(`torn/${index}`).value(''))
+    const before = await revisionNow()
+    for (const from of [0, 10, 20]) {
+      await each(10, (index) => client.delete().key(`torn/${from + index}`))
+      await follower?.untilWhole()
+    }
+    await client.put('torn/later').value('')
+    await client.delete().key('torn/later')
+    await follower?.untilWhole()
+    await client.kv.compact({ revision: await revisionNow() })
+    const { changesPath } = await at.act('backup.point', { verify: false })
+    const piece = readdirSync(changesPath)
+      .map(parseSegmentName)
+      .find((one) => one && one.first <= before + 15 && before + 15 <= one.last)
+    writeFileSync(join(changesPath, piece?.name ?? ''), 'damaged')
+    expect((await at.act('keys.history', { prefix: 'torn/' }))['bursts'][0]).toMatchObject({
+      command: '',
+      obstacle: expect.stringContaining('Neither'),
+    })
+    const { found, put } = await restore({ prefix: 'torn/' })
+    expect([found['deletion'].doubt, put?.['done']]).toEqual([expect.stringContaining('is damaged'), 30])
   })
 })

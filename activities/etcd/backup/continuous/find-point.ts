@@ -60,7 +60,7 @@ export const backupPoint = defineAction({
       .boolean()
       .default(true)
       .describe(
-        'If false, read only the segments at the target. Intended for callers that apply the changes immediately afterward',
+        'If false, read only the segments at the target. Intended for callers that apply the changes immediately afterward. A plan always reads all',
       ),
   }),
   output: restorePoint,
@@ -70,7 +70,13 @@ export const backupPoint = defineAction({
   run: async ({ cluster, verify, ...asked }, context) => {
     const named = clusterNamed(context.inventory, cluster)
     const target = await readRestoreTarget(context, named, asked)
-    return (await requirePoint(context, named, { ...asked, target, read: verify ? 'all' : 'end' })).point
+    return (
+      await requirePoint(context, named, {
+        ...asked,
+        target,
+        read: verify || context.isReadOnly ? 'all' : 'end',
+      })
+    ).point
   },
 })
 
@@ -101,7 +107,7 @@ export function readMoment(text: string, nowMs: number): number {
   try {
     return agoMs === undefined ? parseMoment(text) : nowMs - agoMs
   } catch (error) {
-    throw new InputError(messageOf(error))
+    throw new InputError(`${messageOf(error)} An age, such as 10m, works too.`)
   }
 }
 

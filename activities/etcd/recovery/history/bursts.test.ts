@@ -87,6 +87,26 @@ test.each<[string, readonly Step[], deleted: number, first: string]>([
   expect([chosen?.deleted, chosen?.names[0]]).toEqual([deleted, first])
 })
 
+test('keys that are each marked and then deleted are one burst, from the first mark', () => {
+  const { chosen } = find(
+    times(100, (at) => [
+      [0.1, `~k${at}`],
+      [0.1, `-k${at}`],
+    ]),
+  )
+  expect(chosen).toMatchObject({ deleted: 100, first: { revision: 2 } })
+})
+
+test('an overwrite before a deletion is not taken for a mark', () => {
+  const { chosen } = find([...times(20, (at) => [[0.1, `~k${at}`]]), ...loop(20)])
+  expect(chosen).toMatchObject({ deleted: 20, first: { revision: 22 } })
+})
+
+test('a deletion in the middle of an import takes no keys from a later burst', () => {
+  const add = (from: number) => times(200, (at) => [[0, `+k${from + at}`]])
+  expect(find([...add(0), [0, '-x'], ...add(200), ...loop(400)]).chosen?.deleted).toBe(400)
+})
+
 test('keys that are replaced for hours do not make one burst that hides a deletion', () => {
   const rolling = (from: number) => times(3600, (at) => [[1, `-log${from + at}`, `+log${from + at + 1e6}`]])
   const { chosen } = find([...rolling(0), range(1000), ...rolling(3600)])

@@ -19,7 +19,7 @@ export interface KeyChange {
 }
 
 export interface Burst {
-  readonly first: RevisionMark
+  first: RevisionMark
   last: RevisionMark
   created: number
   changed: number
@@ -37,7 +37,8 @@ export interface Burst {
 /** The time between a key's creation and its deletion, in revisions. 0 is before the history that was read. */
 interface KeyLife {
   readonly born: number
-  written: number
+  /** Its last write, unless that created it. */
+  changed: RevisionMark | undefined
   died: number
   burst: Burst | undefined
   readonly former: KeyLife | undefined
@@ -64,6 +65,11 @@ interface OpenBurst {
   /** The largest net loss of keys so far, and the last deletion that kept the burst open. */
   peak: number
   active: RevisionMark
+  /** The latest creation of any of its keys. */
+  born: number
+  /** How many keys were changed during the burst before they were deleted, and the first such change just before it. */
+  marked: number
+  firstMark: RevisionMark | undefined
 }
 
 /**
@@ -83,7 +89,6 @@ export class BurstFinder {
   /** Declares that the changes up to this revision are unknown. */
   skipTo(edge: RevisionMark): void {
     this.#closeWrites()
-    this.#open = []
     this.#edge = edge
   }
 
@@ -99,6 +104,7 @@ export class BurstFinder {
     }
     const open = this.#openFor(mark, deleted)
     const { burst } = open
+    for (const { key } of deleted) this.#noteMark(open, this.lives.get(key))
     for (const change of changes) this.#count(burst, mark, change)
     // Keys that are replaced as fast as they are deleted would otherwise make one endless burst.
     if (burst.deleted - burst.created > open.peak || pausesBetween(burst.first, mark) <= longPauses)
@@ -109,6 +115,7 @@ export class BurstFinder {
   /** Returns the bursts, oldest first. */
   finish(): readonly Burst[] {
     this.#closeWrites()
+    this.#close(() => true)
     return this.#bursts.toSorted((a, b) => a.first.revision - b.first.revision)
   }
 
@@ -136,13 +143,15 @@ export class BurstFinder {
     let [born, written] = [0, 0]
     for (const { key } of deleted) {
       const life = this.lives.get(key)
-      ;[born, written] = [Math.max(born, life?.born ?? 0), Math.max(written, life?.written ?? 0)]
+      born = Math.max(born, life?.born ?? 0)
+      written = Math.max(written, born, life?.changed?.revision ?? 0)
     }
-    this.#open = this.#open.filter(({ active }) => pausesBetween(active, mark) <= 1)
-    // A small burst must not take a key that was written since, because restoring it would bring back an older value.
-    const found = this.#open.find(
-      ({ burst }) => burst.first.revision > (burst.deleted >= 10 * deleted.length ? born : written),
-    )
+    const created = (this.#slot?.created ?? 0) + (this.#writes?.burst.created ?? 0)
+    this.#close(({ active, burst }) => pausesBetween(active, mark) > 1 || created > 100 + burst.deleted)
+    // A stray deletion must not take a key that was written since, because a restore would bring back an older value.
+    const isUnderWay = ({ burst, firstMark }: OpenBurst) =>
+      burst.deleted >= (firstMark ? 1 : 3) * deleted.length
+    const found = this.#open.find((open) => open.burst.first.revision > (isUnderWay(open) ? born : written))
     if (found) {
       for (const between of [this.#slot, this.#writes?.burst]) {
         found.burst.created += between?.created ?? 0
@@ -153,13 +162,37 @@ export class BurstFinder {
     }
     this.#closeWrites()
     if (this.#open.length === mostOpen) {
-      const sizes = this.#open.map(({ burst }) => burst.deleted)
-      this.#open.splice(sizes.indexOf(Math.min(...sizes)), 1)
+      const [smallest] = this.#open.toSorted((a, b) => a.burst.deleted - b.burst.deleted)
+      this.#close((open) => open === smallest)
     }
-    const open = { burst: this.#begin(mark, born), peak: 0, active: mark }
+    const open = {
+      burst: this.#begin(mark, born),
+      peak: 0,
+      active: mark,
+      born,
+      marked: 0,
+      firstMark: undefined,
+    }
     this.#bursts.push(open.burst)
     this.#open.push(open)
     return open
+  }
+
+  #noteMark(open: OpenBurst, life: KeyLife | undefined): void {
+    const { burst, firstMark = burst.first } = open
+    open.born = Math.max(open.born, life?.born ?? 0)
+    if (!life?.changed) return
+    if (life.changed.revision > burst.first.revision) open.marked++
+    else if (life.changed.revision < firstMark.revision && pausesBetween(life.changed, burst.first) <= 1)
+      open.firstMark = life.changed
+  }
+
+  /** If most keys were marked and then deleted, the burst began with the first mark. */
+  #close(isOver: (open: OpenBurst) => boolean): void {
+    for (const { burst, marked, firstMark, born } of this.#open.filter(isOver))
+      if (firstMark && firstMark.revision > born && marked >= Math.max(2, burst.deleted / 2))
+        burst.first = firstMark
+    this.#open = this.#open.filter((open) => !isOver(open))
   }
 
   /** Continues the burst of writes, unless there was a pause or their rate has changed tenfold. */
@@ -225,10 +258,16 @@ export class BurstFinder {
     const life =
       known && how !== 'created' && known.died === 0
         ? known
-        : { born: how === 'created' ? revision : 0, written: 0, died: 0, burst: undefined, former: known }
+        : {
+            born: how === 'created' ? revision : 0,
+            changed: undefined,
+            died: 0,
+            burst: undefined,
+            former: known,
+          }
     if (life !== known) this.lives.set(key, life)
     if (how === 'deleted') [life.died, life.burst] = [revision, burst]
-    else life.written = revision
+    if (how === 'changed') life.changed = mark
     if (how === 'deleted' && burst.deleted === 0) [burst.names, burst.kinds] = [[], undefined]
     burst[how]++
     burst.last = mark

@@ -46,7 +46,10 @@ export const keysHistory = defineAction({
       )
     const wanted = periodOf(asked, sources)
     const period = { ...wanted, after: Math.max(wanted.after, wanted.last - mostRevisions) }
-    const survey = await surveyKeys(context, sources, selection, period)
+    const survey = await surveyKeys(context, sources, selection, {
+      ...period,
+      isSplit: selection === everyKey,
+    })
     const shown = new Set(shownBursts(survey.bursts))
     const others = survey.bursts.filter((burst) => !shown.has(burst))
     const total = (count: (burst: (typeof others)[number]) => number, some = survey.bursts) =>
@@ -57,8 +60,8 @@ export const keysHistory = defineAction({
       'deletion',
     )}`
     return {
-      summary: `History of ${selection.text} ${periodText(period, hasTimes)}: ${survey.bursts.length === 0 ? 'no bursts were found' : found}.`,
-      bursts: [...shown].map((burst) => burstView(burst, cluster.name, selection)),
+      summary: `History of ${selection.text} ${periodText(survey.beginsLate ? wanted : period, hasTimes)}: ${survey.bursts.length === 0 ? 'no bursts were found' : found}.`,
+      bursts: [...shown].map((burst) => burstView(burst, cluster.name, selection, survey)),
       folded: [
         ...filled([
           others.length > 0 &&
@@ -75,6 +78,7 @@ export const keysHistory = defineAction({
           'why' in member && `${member.why} Changes that are not in the backups are missing here.`,
           !hasTimes && noTimes(cluster),
           period.after > wanted.after &&
+            !survey.beginsLate &&
             `Only the last ${mostRevisions} revisions were read. For earlier ones, set until=${period.after}.`,
           ...unreadTexts(survey, sources.problems),
         ]),

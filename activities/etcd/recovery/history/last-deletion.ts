@@ -24,6 +24,7 @@ export const lastDeletion = z.strictObject({
   doubt: z
     .string()
     .describe('Why a deletion may have been missed or seen only in part; "" if there is no reason'),
+  doubtBrief: z.string().describe('The same in one short sentence'),
 })
 
 export const noDeletion = blankOf(lastDeletion)
@@ -36,7 +37,7 @@ const searched = [
 ]
 
 export const historyCommand = (cluster: string, { inputs }: KeySelection): string =>
-  commandText({ runbook: 'etcd-key-history', cluster, inputs })
+  commandText({ runbook: 'etcd-key-history', cluster, inputs: 'everything' in inputs ? {} : inputs })
 
 /** Returns the revision before the latest burst of deletions. Throws `RefusedError` if there is none. */
 export async function findLastDeletion(
@@ -71,7 +72,7 @@ export async function findLastDeletion(
       { code: 'state-unavailable' },
     )
   const revision = burst.first.revision - 1
-  const viewOf = (one: Burst) => burstView(one, cluster.name, selection)
+  const viewOf = (one: Burst) => burstView(one, cluster.name, selection, survey)
   const view = viewOf(burst)
   const what =
     view.namespace === ''
@@ -83,7 +84,11 @@ export async function findLastDeletion(
   const count = (some: typeof staying) => some.reduce((sum, [, keys]) => sum + keys, 0)
   const [named, rest] = [staying.slice(0, 3), staying.slice(3)]
   const [largest] = staying
-  const laterGaps = survey.gaps.filter(([, end]) => end > revision)
+  const doubtBrief = burst.isCut
+    ? 'more keys may be missing, because the history begins just before these deletions.'
+    : survey.gaps.some(([, end]) => end > revision)
+      ? 'more keys may have been deleted since, because part of the history is missing.'
+      : ''
   return {
     revision,
     deletion: {
@@ -100,17 +105,13 @@ export async function findLastDeletion(
       stayingText: filled([
         ...named.map(([one, keys]) => {
           const other = viewOf(one)
-          return `${countOf(keys, 'key')} deleted ${burstMoment(other)} will stay missing. To restore that burst, use \`${other.command}\`.`
+          return `${countOf(keys, 'key')} deleted ${burstMoment(other)} will stay missing. ${other.obstacle || `To restore that burst, use \`${other.command}\`.`}`
         }),
         rest.length > 0 &&
           `So will ${countOf(count(rest), 'key')} from ${countOf(rest.length, 'smaller burst')}: see ${historyCommand(cluster.name, selection)}.`,
       ]).join(' '),
-      doubt: filled([
-        burst.isCut &&
-          'The deletions may have begun before the history that is left, so more keys may be missing.',
-        laterGaps.length > 0 && 'There may be a later deletion.',
-        ...(burst.isCut || laterGaps.length > 0 ? unread : []),
-      ]).join(' '),
+      doubt: doubtBrief && `${doubtBrief} ${unread.join(' ')}`.trim(),
+      doubtBrief,
     },
   }
 }

@@ -10,9 +10,13 @@ export const selectionInputs = {
   prefix: z.string().max(4096).default('').describe('All keys with this prefix'),
   namespace: z
     .string()
-    .regex(/^([a-z\d]([a-z\d-]{0,61}[a-z\d])?)?$/)
+    .regex(
+      /^([a-z\d]([a-z\d-]{0,61}[a-z\d])?)?$/,
+      'A namespace has up to 63 lowercase letters, digits and hyphens.',
+    )
     .default('')
     .describe('A Kubernetes namespace and its objects'),
+  everything: z.boolean().default(false).describe('All keys'),
 }
 
 /** The keys that the user selected. */
@@ -21,7 +25,6 @@ export interface KeySelection {
   readonly text: string
   /** The runbook input that selects them. */
   readonly inputs: Readonly<Record<string, string>>
-  readonly isEverything?: true
   /** A range that contains all selected keys. */
   readonly range: KeyRange
   has(key: Buffer): boolean
@@ -43,28 +46,28 @@ const isOrdinary = (key: Buffer): boolean => !internalKey.test(key.toString('lat
 
 export const everyKey: KeySelection = {
   text: 'all keys',
-  inputs: {},
-  isEverything: true,
+  inputs: { everything: 'true' },
   range: allKeys,
   has: isOrdinary,
 }
 
-type Selecting = Readonly<Record<keyof typeof selectionInputs, string>>
+type Selecting = Readonly<Record<'key' | 'prefix' | 'namespace', string> & { everything?: boolean }>
 
 export const oneSelection: Precondition<Selecting> = {
   name: 'one-selection',
   requires:
-    'Exactly one of key, prefix or namespace is specified. The key is not an internal one of k3s, RKE2 or Quorate.',
-  inputs: ['key', 'prefix', 'namespace'],
+    'Exactly one of key, prefix, namespace or everything is specified. The key is not an internal one of k3s, RKE2 or Quorate.',
+  inputs: ['key', 'prefix', 'namespace', 'everything'],
   check: unlessRefused(async (asked: Selecting) => selectionOf(asked)),
 }
 
 /** Builds the selection. Throws `RefusedError` unless exactly one input is set. */
-export function selectionOf({ key, prefix, namespace }: Selecting): KeySelection {
-  if ([key, prefix, namespace].filter(Boolean).length !== 1)
-    throw new RefusedError('Specify exactly one of key, prefix or namespace.', {
+export function selectionOf({ key, prefix, namespace, everything }: Selecting): KeySelection {
+  if ([key, prefix, namespace, everything].filter(Boolean).length !== 1)
+    throw new RefusedError('Specify exactly one of key, prefix, namespace or everything.', {
       precondition: 'one-selection',
     })
+  if (everything) return everyKey
   if (internalKey.test(key))
     throw new RefusedError(
       'That key is internal to k3s, RKE2 or Quorate, and is never restored on its own.',

@@ -8,12 +8,14 @@ import {
   chainDestinations,
   listChains,
   listSegments,
+  revisionOf,
 } from '../../backup/continuous/chain.ts'
 import { believed } from '../../backup/continuous/time-order.ts'
 import { readClusterTime } from '../../backup/snapshots/clock.ts'
 import { filesAt } from '../../backup/snapshots/files.ts'
 import { readRepository } from '../../backup/snapshots/repository.ts'
 import type { RevisionMark } from './bursts.ts'
+import { knownDefect } from '../../backup/snapshots/store.ts'
 
 /** Finds which changes of the cluster's current timeline are in the backups, and which in etcd. */
 
@@ -27,6 +29,8 @@ export interface StoredHistory extends Omit<ChainReading, 'after'> {
 export interface HistorySources {
   readonly keyspace: Keyspace | undefined
   readonly stored: readonly StoredHistory[]
+  /** The revisions of the snapshots that the changes can be applied to. */
+  readonly snapshots: readonly number[]
   /** The latest revision, and the earliest one that etcd can still read. */
   readonly revision: number
   readonly oldest: number
@@ -62,14 +66,16 @@ export async function findSources(
   keyspace: Keyspace | undefined,
 ): Promise<HistorySources> {
   const problems: string[] = []
-  const listed = cluster.backup?.continuous ? await listStored(context, cluster, keyspace, problems) : []
+  const { listed = [], snapshots = [] } = cluster.backup?.continuous
+    ? await listStored(context, cluster, keyspace, problems)
+    : {}
   const [now, time] = await Promise.all([keyspace?.now(), readClusterTime(context, cluster)])
   const endOf = ({ pieces, last }: StoredHistory) => Math.min(last, pieces.at(-1)?.last ?? 0)
   // A chain that is ahead of the cluster has a history that the cluster has lost.
   const stored = listed.filter((one) => endOf(one) <= (now?.revision ?? Infinity))
   const revision = now?.revision ?? Math.max(1, ...stored.map(endOf))
   const oldest = keyspace ? await findOldest(keyspace, revision) : revision
-  return { keyspace, stored, revision, oldest, nowMs: time.ms, problems }
+  return { keyspace, stored, snapshots, revision, oldest, nowMs: time.ms, problems }
 }
 
 async function listStored(
@@ -77,8 +83,8 @@ async function listStored(
   cluster: Cluster,
   keyspace: Keyspace | undefined,
   problems: string[],
-): Promise<readonly StoredHistory[]> {
-  const { lineage, silent, unknown } = await readRepository(
+) {
+  const { backups, lineage, silent, unknown } = await readRepository(
     context,
     cluster,
     (await keyspace?.now())?.clusterId,
@@ -104,7 +110,12 @@ async function listStored(
     places.filter(({ host }) => !silent.includes(host)).map((place) => attempt(() => list(place))),
   )
   problems.push(...lists.flatMap((one) => ('why' in one ? one.why : [])))
-  return lists.flatMap((one) => ('value' in one ? one.value : []))
+  return {
+    listed: lists.flatMap((one) => ('value' in one ? one.value : [])),
+    snapshots: backups
+      .filter((one) => knownDefect(one) === '' && lineage.ownershipOf(one.manifest) === 'own')
+      .map(({ manifest }) => revisionOf(manifest)),
+  }
 }
 
 /** Returns the last revision that is known to be older than a time, or 1. */

@@ -18,6 +18,8 @@ export interface HistoryPeriod {
   /** Changes that are known to be outside these times are left out. */
   readonly sinceMs?: number
   readonly untilMs?: number
+  /** Gives each first part of a path its own bursts. */
+  readonly isSplit?: boolean
 }
 
 export type KeySurvey = Awaited<ReturnType<typeof surveyKeys>>
@@ -25,7 +27,6 @@ export type KeySurvey = Awaited<ReturnType<typeof surveyKeys>>
 const routineKey = new RegExp(unimportantKeys)
 const isRoutine = (key: string): boolean => key.startsWith(registry) && routineKey.test(key)
 
-/** The first part of a key's path. Without a selection, each has its own bursts. */
 const topOf = (key: string): string => key.slice(0, key.indexOf('/', 1) + 1) || key.slice(0, 1)
 const mostTops = 1000
 
@@ -34,14 +35,14 @@ export async function surveyKeys(
   context: ActionContext,
   sources: HistorySources,
   selection: KeySelection,
-  { after, last, sinceMs = 0, untilMs = Infinity }: HistoryPeriod,
+  { after, last, sinceMs = 0, untilMs = Infinity, isSplit }: HistoryPeriod,
 ) {
   const finders = new Map<string, BurstFinder>()
   const gaps: [from: number, last: number][] = []
   const folded = { leased: 0, routine: 0 }
   let edge: RevisionMark | undefined = after > 1 ? revisionMarkOf(sources, after) : undefined
   const finderOf = (key: string): BurstFinder => {
-    const top = selection.isEverything ? topOf(key) : ''
+    const top = isSplit ? topOf(key) : ''
     const name = finders.has(top) || finders.size < mostTops ? top : key.slice(0, 1)
     let finder = finders.get(name)
     if (!finder) {
@@ -77,7 +78,9 @@ export async function surveyKeys(
       const finder = finderOf(change.key)
       if (!groups.get(finder)?.push(change)) groups.set(finder, [change])
     }
-    for (const [finder, some] of groups) finder.add(mark, some)
+    // One request that deletes across several parts is one burst.
+    if (groups.size > 1 && changes.every(({ how }) => how === 'deleted')) finderOf('').add(mark, changes)
+    else for (const [finder, some] of groups) finder.add(mark, some)
   }
   let nextMs = 0
   for await (const part of readPastRevisions(context, sources, [after, last], select)) {
@@ -119,6 +122,15 @@ export async function surveyKeys(
         new Map(all.flatMap((one) => [...one.missingAt(revision)])),
       /** The revisions that could not be read. */
       gaps,
+      beginsLate: gaps[0]?.[0] === after + 1,
+      /** False if neither etcd nor a snapshot with all later changes has a revision. */
+      canRestore(revision: number): boolean {
+        const base = Math.max(...sources.snapshots.filter((one) => one <= revision))
+        return (
+          revision >= sources.oldest ||
+          (base > 0 && !gaps.some(([from, end]) => from <= revision && end > base))
+        )
+      },
       folded,
     }
   }

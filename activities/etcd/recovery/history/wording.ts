@@ -4,7 +4,7 @@ import { listed } from '../../../../dsl/util/near.ts'
 import { countOf, isoTime, filled } from '../../../../dsl/util/text.ts'
 import type { KeyBurst } from '../../../../views/key-history.ts'
 import { keyText } from '../../access/client/key-names.ts'
-import type { KeySelection } from './selection.ts'
+import { everyKey, type KeySelection } from './selection.ts'
 import { type Burst, isTimed, changesIn } from './bursts.ts'
 import type { KeySurvey } from './survey.ts'
 
@@ -15,7 +15,7 @@ const bytesOf = (key: string): Buffer => Buffer.from(key, 'latin1')
 /** Returns a key or prefix as the text of an input, if it can be typed. */
 const typed = (key: string): string | undefined => {
   const text = bytesOf(key).toString()
-  return key.length <= 4096 && isUtf8(bytesOf(key)) && !/[\p{C}`]/u.test(text) && text === text.trim()
+  return key.length <= 4096 && isUtf8(bytesOf(key)) && !/\p{C}/u.test(text) && text === text.trim()
     ? text || undefined
     : undefined
 }
@@ -23,7 +23,7 @@ const typed = (key: string): string | undefined => {
 /** Returns the narrowest selection that has all keys of a burst, so that a restore revives no others. */
 function narrowed({ namespace, names, shared }: Burst, selection: KeySelection): KeySelection['inputs'] {
   if (namespace !== undefined) return { namespace }
-  if (!selection.isEverything && !('prefix' in selection.inputs)) return selection.inputs
+  if (selection !== everyKey && !('prefix' in selection.inputs)) return selection.inputs
   const key = names.length === 1 ? typed(shared) : undefined
   if (key !== undefined) return { key }
   const own = selection.inputs['prefix'] ?? ''
@@ -32,16 +32,21 @@ function narrowed({ namespace, names, shared }: Burst, selection: KeySelection):
   return prefix.length > own.length ? { prefix } : selection.inputs
 }
 
-export function burstView(burst: Burst, cluster: string, selection: KeySelection): KeyBurst {
+export function burstView(
+  burst: Burst,
+  cluster: string,
+  selection: KeySelection,
+  survey: KeySurvey,
+): KeyBurst {
   const { first, last, created, changed, deleted, names, kinds } = burst
-  const selected = narrowed(burst, selection)
+  const isGone = changed + deleted > 0 && !survey.canRestore(first.revision - 1)
   const inputs: Record<string, string> =
-    changed + deleted === 0 || Object.keys(selected).length === 0
+    changed + deleted === 0 || isGone
       ? {}
       : {
-          ...selected,
+          ...narrowed(burst, selection),
           revision: String(first.revision - 1),
-          ...(changed > deleted && burst.namespace === undefined && { overwrite: 'true' }),
+          ...(changed > 10 * deleted && burst.namespace === undefined && { overwrite: 'true' }),
         }
   const command = 'revision' in inputs ? commandText({ runbook: restoreKeysRunbook, cluster, inputs }) : ''
   return {
@@ -57,6 +62,7 @@ export function burstView(burst: Burst, cluster: string, selection: KeySelection
     namespace: burst.namespace ?? '',
     inputs,
     command: command.slice(1, -1),
+    obstacle: isGone ? 'Neither etcd nor the backups have the state before it.' : '',
   }
 }
 
@@ -80,13 +86,19 @@ export function shownBursts(bursts: readonly Burst[]): readonly Burst[] {
 
 /** Says what a survey could not read. */
 export const unreadTexts = (
-  { gaps }: Pick<KeySurvey, 'gaps'>,
+  { gaps, beginsLate }: KeySurvey,
   problems: readonly string[],
 ): readonly string[] =>
   filled([
     gaps.length > 0 &&
       `Neither etcd's history nor the backups provided the changes of ${listed(
-        gaps.map(([from, last]) => (from === last ? `revision ${from}` : `revisions ${from} to ${last}`)),
+        gaps.map(([from, last], at) =>
+          at === 0 && beginsLate
+            ? `the revisions up to ${last}`
+            : from === last
+              ? `revision ${from}`
+              : `revisions ${from} to ${last}`,
+        ),
         5,
       )}.`,
     ...problems.slice(0, 5),

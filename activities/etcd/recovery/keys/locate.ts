@@ -57,24 +57,28 @@ export const keysLocate = defineAction({
         { code: 'state-unavailable' },
       )
     if (isLive && revision > 0 && (await hasRevision(keyspace, revision))) return inHistory(revision, '')
-    const { point, isUnbroken } = await requirePoint(context, cluster, {
-      target: last ? { ...latest, revision } : target,
-      timeline: asked.timeline,
-      read: 'end',
-      command: {
-        runbook: restoreKeysRunbook,
-        inputs: { ...selection.inputs, ...(asked.overwrite && { overwrite: 'true' }) },
-      },
-    }).catch((error: unknown) => {
-      if (!(error instanceof RefusedError)) throw error
-      const next = last ? '' : `To restore by revision, see ${historyCommand(cluster.name, selection)}.`
-      error.message = `${deletion.text} ${error.message} ${next}`.trim()
-      throw error
-    })
+    const find = (read: 'all' | 'end') =>
+      requirePoint(context, cluster, {
+        target: last ? { ...latest, revision } : target,
+        timeline: asked.timeline,
+        read,
+        command: {
+          runbook: restoreKeysRunbook,
+          inputs: { ...selection.inputs, ...(asked.overwrite && { overwrite: 'true' }) },
+        },
+      }).catch((error: unknown) => {
+        if (!(error instanceof RefusedError)) throw error
+        const next = last ? '' : `To restore by revision, see ${historyCommand(cluster.name, selection)}.`
+        error.message = `${deletion.text} ${error.message} ${next}`.trim()
+        throw error
+      })
+    const { point, isUnbroken } = await find('end')
     const isOwn =
       isUnbroken && point.ownership === 'own' && point.clusterId === now.clusterId && point.wholeUntil !== ''
-    if (!isOwn || !(await hasRevision(keyspace, point.revision)))
-      return { inHistory: false, workHost, deletion, point }
-    return inHistory(point.revision, `, which includes all writes up to ${point.wholeUntil}`)
+    if (isOwn && (await hasRevision(keyspace, point.revision)))
+      return inHistory(point.revision, `, which includes all writes up to ${point.wholeUntil}`)
+    // A run reads every segment when it stages the keys.
+    if (context.isReadOnly) await find('all')
+    return { inHistory: false, workHost, deletion, point }
   },
 })

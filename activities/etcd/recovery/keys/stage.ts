@@ -17,6 +17,7 @@ import {
   isBeingDeleted,
   type KeySelection,
   oneSelection,
+  registry,
   selectionInputs,
   selectionOf,
 } from '../history/selection.ts'
@@ -64,6 +65,7 @@ export const keysStage = defineAction({
       count: 0,
       names: [],
     }),
+    objects: z.int().describe('How many of the keys to restore are Kubernetes objects').default(0),
     same: z.int().describe('The number of unchanged keys'),
   }),
   example: { cluster: 'demo', host: 'host-4', prefix: 'config/', point: { ...noPoint, revision: 1200 } },
@@ -111,7 +113,7 @@ async function stage(
   const total = namespaceKey ? undefined : await former.keyspace.count(range, former.revision)
   const [missing, overwritten, kept] = [new KeyTally(), new KeyTally(), new KeyTally()]
   const [leased, patroni] = [new KeyTally(), new KeyTally()]
-  let [same, done, bytes] = [0, 0, 0]
+  let [same, objects, done, bytes] = [0, 0, 0, 0]
   const checkSize = (): void => {
     if (Math.max(done, total ?? 0) > mostKeys || bytes > maxKeyBytes)
       throw new ActionError(
@@ -129,6 +131,7 @@ async function stage(
         else if (now && !overwrite) kept.add(key)
         else {
           ;(now ? overwritten : missing).add(key)
+          if (key.toString('latin1', 0, registry.length) === registry) objects++
           staged.push({ key, value, present: now && { value: now.value, revision: now.modRevision } })
         }
       }
@@ -147,6 +150,7 @@ async function stage(
     kept: kept.shown(),
     leased: leased.shown(),
     patroni: patroni.shown(),
+    objects,
     same,
   }
 }
