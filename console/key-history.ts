@@ -43,7 +43,7 @@ export function historySection(
         ${revisionsText(burst)}. ${kindsText(burst) && `By kind: ${kindsText(burst)}.`}
       </p>
       <p>${burst.keys.map((key) => html`<code>${key}</code> `)}</p>
-      ${burst.obstacle && html`<p>${burst.obstacle}</p>`} ${button(burst)}
+      ${burst.caveat && html`<p>${burst.caveat}</p>`} ${button(burst)}
     </div>`
   return section('history', 'Changes to keys', [
     html`<form class="actions" method="post" action="${consolePage('', 'history', cluster.name)}">

@@ -7,7 +7,7 @@ given:
     inHistory: true
     point: { revision: 90, text: The history., ownership: own }
     workHost: ''
-    deletion: { brief: '', text: '', stayingText: '', stayingBrief: '', doubt: '', doubtBrief: '' }
+    deletion: { brief: '', text: '', stayingText: '', stayingBrief: '', doubt: '', doubtBrief: '', overwrite: '' }
   snapshot.distribute: { paths: { host-2: /tmp/s } }
   keys.stage:
     path: /keys/run.json
@@ -45,6 +45,7 @@ tests:
                 stayingBrief: '',
                 doubt: '',
                 doubtBrief: '',
+                overwrite: '',
               },
           },
       }

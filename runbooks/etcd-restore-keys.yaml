@@ -127,6 +127,7 @@ steps:
   - set:
       controllers: '${{ steps.staged.objects > 0 ? vars.controllers : [] }}'
       unstopped: '${{ steps.staged.objects > 0 ? vars.unstopped : "" }}'
+      count: ${{ steps.staged.missing.count + steps.staged.overwritten.count }}
       skipped: ${{ steps.staged.kept.count + steps.staged.leased.count + steps.staged.patroni.count }}
       reasons: >-
         ${{ steps.staged.kept.count == 0 ? "" :
@@ -147,22 +148,24 @@ steps:
           There are no keys to restore. ${{ steps.found.deletion.text }} ${{ steps.found.point.text }} ${{ vars.others }}
           ${{ steps.found.deletion.stayingText }}
   - id: consent
-    name: >-
-      restore ${{ steps.staged.missing.count + steps.staged.overwritten.count }}
-      ${{ steps.staged.missing.count + steps.staged.overwritten.count == 1 ? "key" : "keys" }}
+    name: 'restore ${{ vars.count }} key${{ vars.count == 1 ? "" : "s" }}'
     approve:
       covers: { harm: change }
       consequences:
         - { kind: problem, text: '${{ steps.found.deletion.text }}', brief: '${{ steps.found.deletion.brief }}' }
         - kind: change
           brief: >-
-            restore ${{ steps.staged.missing.count }} missing key${{ steps.staged.missing.count == 1 ? "" : "s" }} as of revision
-            ${{ steps.found.point.revision }}${{ steps.staged.missing.count == 0 ? "" : ": " +
-            steps.staged.missing.names.take(3).join(", ") }}${{ steps.staged.missing.count > 3 ? ", …" : "." }}
+            restore ${{ vars.count }} ${{ steps.staged.overwritten.count == 0 ? "missing " : "" }}key${{
+            vars.count == 1 ? "" : "s" }} as of revision ${{ steps.found.point.revision }}:
+            ${{ (steps.staged.missing.names + steps.staged.overwritten.names).take(3).join(", ") }}${{
+            vars.count > 3 ? ", …" : "." }}
           text: >-
             restore keys in ${{ inputs.cluster }} from this state: ${{ steps.found.point.text }}
             ${{ steps.staged.missing.count }} missing keys will be created. ${{ steps.staged.missing.names.join(", ") }}
         - { kind: warning, text: '${{ steps.found.deletion.doubt }}', brief: '${{ steps.found.deletion.doubtBrief }}' }
+        - kind: warning
+          text: ${{ steps.found.deletion.overwrite }}
+          brief: most were overwritten just before, and get those last values.
         - kind: warning
           text: ${{ steps.found.deletion.stayingText }}
           brief: ${{ steps.found.deletion.stayingBrief }}
@@ -217,6 +220,7 @@ outputs:
   writtenMeanwhile: ${{ steps.put.passedNames }}
   others: ${{ vars.others }}
   stillMissing: ${{ steps.found.deletion.stayingText }}
+  unknown: ${{ steps.found.deletion.doubt }}
   undo: >-
     quorate run etcd-undo-keys --cluster ${{ inputs.cluster }} --input host=${{ vars.host }}
     --input path=${{ steps.staged.path }}

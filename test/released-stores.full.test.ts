@@ -287,7 +287,9 @@ test('timelines and merged changes are usable without any data on the hosts', as
         keys,
         point: expect.objectContaining({ ownership: 'unknown' }),
       })
-    await expect(restored(actions, { time: lost[0] })).rejects.toThrow('nearest restorable times')
+    await expect(restored(actions, { time: lost[0] })).rejects.toThrow(
+      /nearest earlier one is .*revision=.*nearest later time is .*time=/,
+    )
   } finally {
     await actions.close()
   }

@@ -37,5 +37,5 @@ export const burstLine = (burst: KeyBurst): string =>
     `${burst.time} ${revisionsText(burst)}: ${burstCounts(burst)}.`.trim(),
     kindsText(burst) && `By kind: ${kindsText(burst)}.`,
     `Keys: ${burst.keys.slice(0, 3).join(', ')}${burst.keys.length > 3 ? ', …' : '.'}`,
-    burst.obstacle,
+    burst.caveat,
   ]).join(' ')

@@ -14,8 +14,8 @@ export const keyBurst = z.strictObject({
   inputs: z.record(z.string(), z.string()).describe('The inputs of `command`, except the cluster'),
   command: z
     .string()
-    .describe('Restores the state before the burst; "" if it only created keys, or has an obstacle'),
-  obstacle: z.string().describe('Why that state cannot be restored; "" if nothing is known against it'),
+    .describe('Restores the state before the burst; "" if it only created keys, or that state is gone'),
+  caveat: z.string().describe('What to know before you restore it; "" if nothing'),
 })
 
 export type KeyBurst = z.output<typeof keyBurst>

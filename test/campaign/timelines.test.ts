@@ -111,12 +111,10 @@ test.each([0, 1, 2])(
     /** Restores to `time`. If that is refused, returns the alternative times that the error suggests. */
     async function check(time: string): Promise<readonly string[] | undefined> {
       const result = await restored(at, { time }).catch((error: Error) => error)
-      if (!('point' in result))
-        return (
-          /nearest restorable times? (?:is|are) (.*?Z)\./.exec(result.message)?.[1]?.split(' and ') ?? [
-            result.message,
-          ]
-        )
+      if (!('point' in result)) {
+        const named = [...result.message.matchAll(/(?:-i time=|complete up to )(\S+?Z)/g)]
+        return named.length > 0 ? named.map(([, nearest = '']) => nearest) : [result.message]
+      }
       const { point, keys } = result
       const [askedMs, wholeMs] = [Date.parse(time), Date.parse(point['wholeUntil'] || point['takenAt'])]
       const first = changes.findLastIndex(({ doneMs }) => doneMs < wholeMs)

@@ -55,6 +55,7 @@ const rows: readonly Row[] = [
   ['etcd-restore-snapshot', () => ({})],
   ['etcd-restore-to-time', () => ({})],
   ['etcd-restore-keys', () => ({ key: 'never-written' })],
+  ['etcd-key-history', () => ({})],
   ['etcd-undo-keys', () => ({ host: 'h1', path: '/nowhere' })],
   ['etcd-restore-survivor', () => ({})],
   ['kubernetes-restore', () => ({})],

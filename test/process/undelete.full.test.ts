@@ -97,7 +97,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     )
     await client.kv.compact({ revision: await revisionNow() })
     await expect(at.act('keys.locate', { prefix: 'cut/' })).rejects.toThrow(
-      /No deletion .* provided the changes/,
+      /No deletion .* The history begins after/,
     )
   })
 
@@ -201,9 +201,12 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
       .map(parseSegmentName)
       .find((one) => one && one.first <= before + 15 && before + 15 <= one.last)
     writeFileSync(join(changesPath, piece?.name ?? ''), 'damaged')
+    await expect(
+      at.act('keys.locate', { prefix: 'torn/', revision: before + 31 }, { isPlanned: true }),
+    ).rejects.toThrow('is damaged')
     expect((await at.act('keys.history', { prefix: 'torn/' }))['bursts'][0]).toMatchObject({
       command: '',
-      obstacle: expect.stringContaining('Neither'),
+      caveat: expect.stringContaining('Neither'),
     })
     const { found, put } = await restore({ prefix: 'torn/' })
     expect([found['deletion'].doubt, put?.['done']]).toEqual([expect.stringContaining('is damaged'), 30])

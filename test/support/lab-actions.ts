@@ -31,6 +31,7 @@ type Outputs = Readonly<Record<string, any>>
 interface Acting {
   /** True if the worker died during an earlier attempt. */
   readonly isRepeated?: boolean
+  readonly isPlanned?: true
   readonly onProgress?: (progress: Json) => unknown
   readonly quorum?: 'kept' | 'lost'
   readonly run?: string
@@ -52,6 +53,7 @@ export function actionRunner(environment: Environment) {
     return executeAction(found, request, environment, {
       id: step,
       number: as.isRepeated ? 2 : 1,
+      ...(as.isPlanned && { isPlanned: true }),
       signal: signal ?? new AbortController().signal,
       heartbeat: (progress) => void as.onProgress?.(progress),
     })

@@ -234,6 +234,7 @@ function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {
     number: attemptNumber(context.info),
     ...(request.timeoutMs !== undefined && { timeoutMs: request.timeoutMs }),
     ...(!request.strictScripts && { lenientScripts: true }),
+    ...(request.isPlanned && { isPlanned: true }),
     signal: withExplainedReason(context.cancellationSignal),
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
     recordWaitMs: auditWaitOfActivity(),

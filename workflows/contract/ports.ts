@@ -183,6 +183,8 @@ export interface ActionRequest extends Partial<Omit<ActionCall, 'action'>> {
   readonly undo: boolean
   /** As in `LoadedRun`. */
   readonly strictScripts?: true
+  /** Set for a read whose result only a plan uses. */
+  readonly isPlanned?: true
 }
 
 export interface RunIdentity {

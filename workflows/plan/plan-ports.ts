@@ -14,12 +14,16 @@ export function planPorts(
   return {
     async read(call) {
       try {
-        return await scheduleActivity<Json>(call.action, [activityRequest(identity, call)], {
-          summary: call.summary,
-          startToCloseTimeout: call.timeoutMs + graceMs,
-          heartbeatTimeout: heartbeatTimeoutMs,
-          retry,
-        })
+        return await scheduleActivity<Json>(
+          call.action,
+          [{ ...activityRequest(identity, call), isPlanned: true }],
+          {
+            summary: call.summary,
+            startToCloseTimeout: call.timeoutMs + graceMs,
+            heartbeatTimeout: heartbeatTimeoutMs,
+            retry,
+          },
+        )
       } catch (error) {
         if (error instanceof ActivityFailure) throw stepFailure(error, true)
         throw error

@@ -50,7 +50,9 @@ export interface ActionContext extends SystemClients {
   readonly overrides?: readonly Override[]
   /** Set in a run that 0.4.0 or earlier started. Its scripts go on after a failed command, unless they say otherwise. */
   readonly lenientScripts?: true
-  /** Set in a plan, and wherever else nothing may be written. */
+  /** Set for a read in a plan, where no later step will find out what this one has not checked. */
+  readonly isPlanned?: true
+  /** Set in the preview of a change, and wherever else nothing may be written. */
   readonly isReadOnly?: boolean
   /** The timeout of this attempt. */
   readonly timeoutMs: number

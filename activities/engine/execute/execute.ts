@@ -62,6 +62,7 @@ export interface Attempt extends HeldLocks {
   readonly isCancelRequested?: () => Promise<boolean>
   readonly tryPlan?: TryPlan
   readonly lenientScripts?: true
+  readonly isPlanned?: true
   /** Runs an activity on external workers. */
   readonly callExternalActivity?: (call: ExternalActivityCall, signal: AbortSignal) => Promise<Json>
 }
@@ -344,6 +345,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
     },
     isRepeated: repeated,
     ...(attempt.lenientScripts && { lenientScripts: true }),
+    ...(attempt.isPlanned && { isPlanned: true }),
     ...(attempt.tryPlan && { tryPlan: attempt.tryPlan }),
     http: async (asked) => {
       if (!asked.reads) recorder.touch()

@@ -74,7 +74,7 @@ export const backupPoint = defineAction({
       await requirePoint(context, named, {
         ...asked,
         target,
-        read: verify || context.isReadOnly ? 'all' : 'end',
+        read: verify || context.isPlanned ? 'all' : 'end',
       })
     ).point
   },
@@ -193,7 +193,7 @@ export async function requirePoint(
     if (short) {
       const { text, revision } = short.point
       const refusal = problemsOf(
-        `The backups do not contain that restore point${cluster.backup?.continuous ? '' : ', because there is no continuous backup'}.`,
+        `The backups cannot provide that restore point${cluster.backup?.continuous ? '' : ', because there is no continuous backup'}.`,
         `The nearest earlier one is ${commandFor(cluster, { ...wanted, timeline: found.lineage.history.has(timeline) && revision <= (found.lineage.history.get(timeline) ?? 0) ? wanted.timeline : timeline }, { revision: String(Math.max(1, revision)) })}: ${text}`,
         describeAlternatives(cluster, await hold(), wanted, short.point),
       )

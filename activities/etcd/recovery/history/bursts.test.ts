@@ -99,7 +99,11 @@ test('keys that are each marked and then deleted are one burst, from the first m
 
 test('an overwrite before a deletion is not taken for a mark', () => {
   const { chosen } = find([...times(20, (at) => [[0.1, `~k${at}`]]), ...loop(20)])
-  expect(chosen).toMatchObject({ deleted: 20, first: { revision: 22 } })
+  expect(chosen).toMatchObject({
+    deleted: 20,
+    first: { revision: 22 },
+    overwritten: { count: 20, revision: 2 },
+  })
 })
 
 test('a deletion in the middle of an import takes no keys from a later burst', () => {

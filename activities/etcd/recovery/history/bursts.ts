@@ -30,6 +30,8 @@ export interface Burst {
   kinds?: Map<string, number> | undefined
   /** The Kubernetes namespace whose deletion this is. */
   namespace?: string
+  /** How many of its deleted keys were overwritten in the minute before it, and the first of those writes. */
+  overwritten?: { readonly count: number; readonly revision: number }
   /** True if it may have begun before the history that was read. */
   readonly isCut: boolean
 }
@@ -182,9 +184,12 @@ export class BurstFinder {
     const { burst, firstMark = burst.first } = open
     open.born = Math.max(open.born, life?.born ?? 0)
     if (!life?.changed) return
-    if (life.changed.revision > burst.first.revision) open.marked++
-    else if (life.changed.revision < firstMark.revision && pausesBetween(life.changed, burst.first) <= 1)
-      open.firstMark = life.changed
+    const [{ revision }, pauses] = [life.changed, pausesBetween(life.changed, burst.first)]
+    if (revision > burst.first.revision) open.marked++
+    if (revision > burst.first.revision || pauses > longPauses) return
+    const { count = 0, revision: earliest = revision } = burst.overwritten ?? {}
+    burst.overwritten = { count: count + 1, revision: Math.min(earliest, revision) }
+    if (revision < firstMark.revision && pauses <= 1) open.firstMark = life.changed
   }
 
   /** If most keys were marked and then deleted, the burst began with the first mark. */

@@ -34,6 +34,8 @@ export const keysHistory = defineAction({
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
+    if ([asked.key, asked.prefix, asked.namespace].filter(Boolean).length > 1)
+      throw new InputError('Specify at most one of key, prefix or namespace.')
     const selection = asked.key + asked.prefix + asked.namespace === '' ? everyKey : selectionOf(asked)
     const member = await attempt(() => findServingFollower(context, asked.cluster))
     const keyspace = 'value' in member ? member.value.keyspace(context.signal) : undefined

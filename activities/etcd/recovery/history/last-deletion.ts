@@ -12,7 +12,7 @@ import type { KeySelection } from './selection.ts'
 import { type Burst, chooseBurst } from './bursts.ts'
 import { findSources, revisionBefore } from './sources.ts'
 import { type KeySurvey, mostRevisions, surveyKeys } from './survey.ts'
-import { burstView, unreadTexts } from './wording.ts'
+import { burstView, overwriteBefore, restoreKeysRunbook, unreadTexts } from './wording.ts'
 
 export const lastDeletion = z.strictObject({
   brief: z.string().describe('The burst of deletions that the restore undoes; "" if the user named a point'),
@@ -24,6 +24,9 @@ export const lastDeletion = z.strictObject({
   doubt: z
     .string()
     .describe('Why a deletion may have been missed or seen only in part; "" if there is no reason'),
+  overwrite: z
+    .string()
+    .describe('How to get the earlier values, if most keys were overwritten just before; otherwise ""'),
   doubtBrief: z.string().describe('The same in one short sentence'),
 })
 
@@ -84,6 +87,7 @@ export async function findLastDeletion(
   const count = (some: typeof staying) => some.reduce((sum, [, keys]) => sum + keys, 0)
   const [named, rest] = [staying.slice(0, 3), staying.slice(3)]
   const [largest] = staying
+  const before = overwriteBefore(burst)
   const doubtBrief = burst.isCut
     ? 'more keys may be missing, because the history begins just before these deletions.'
     : survey.gaps.some(([, end]) => end > revision)
@@ -105,13 +109,16 @@ export async function findLastDeletion(
       stayingText: filled([
         ...named.map(([one, keys]) => {
           const other = viewOf(one)
-          return `${countOf(keys, 'key')} deleted ${burstMoment(other)} will stay missing. ${other.obstacle || `To restore that burst, use \`${other.command}\`.`}`
+          return `${countOf(keys, 'key')} deleted ${burstMoment(other)} will stay missing. ${other.command === '' ? other.caveat : `To restore that burst, use \`${other.command}\`.`}`
         }),
         rest.length > 0 &&
           `So will ${countOf(count(rest), 'key')} from ${countOf(rest.length, 'smaller burst')}: see ${historyCommand(cluster.name, selection)}.`,
       ]).join(' '),
       doubt: doubtBrief && `${doubtBrief} ${unread.join(' ')}`.trim(),
       doubtBrief,
+      overwrite: before
+        ? `${before.count} of them were overwritten just before, and get those last values. For the earlier ones, use ${commandText({ runbook: restoreKeysRunbook, cluster: cluster.name, inputs: { ...selection.inputs, revision: String(before.revision - 1) } })}.`
+        : '',
     },
   }
 }

@@ -12,7 +12,7 @@ export const selectionInputs = {
     .string()
     .regex(
       /^([a-z\d]([a-z\d-]{0,61}[a-z\d])?)?$/,
-      'A namespace has up to 63 lowercase letters, digits and hyphens.',
+      'A namespace has up to 63 lowercase letters, digits and hyphens',
     )
     .default('')
     .describe('A Kubernetes namespace and its objects'),
@@ -40,7 +40,8 @@ export const registry = '/registry/'
  * in its history. Source: k3s, `getBootstrapKeyFromStorage` in pkg/cluster/storage.go; `AddressKey` and
  * `learnerProgressKey` in pkg/etcd/etcd.go.
  */
-const internalKey = /^(\/bootstrap\/[\da-f]{12}|(k3s|rke2)\/(apiaddresses|etcd\/.*)|quorate\/export)$/
+const internalKey =
+  /^(\/bootstrap\/[\da-f]{12}|(k3s|rke2)\/(apiaddresses|etcd\/.*)|quorate\/(export|probe(\/.*)?))$/
 
 const isOrdinary = (key: Buffer): boolean => !internalKey.test(key.toString('latin1'))
 

@@ -32,6 +32,22 @@ function narrowed({ namespace, names, shared }: Burst, selection: KeySelection):
   return prefix.length > own.length ? { prefix } : selection.inputs
 }
 
+/** Such writes may be the keys' last values, or only marks for their deletion. */
+export const overwriteBefore = ({ overwritten, deleted, first }: Burst) =>
+  overwritten && overwritten.count >= Math.max(2, deleted / 2) && overwritten.revision < first.revision
+    ? overwritten
+    : undefined
+
+function caveatOf(burst: Burst, inputs: Readonly<Record<string, string>>): string {
+  const before = overwriteBefore(burst)
+  return filled([
+    burst.isCut && burst.deleted > 0 && 'It may have begun before the history that is left.',
+    before &&
+      `Most keys were overwritten just before; revision ${before.revision - 1} has their earlier values.`,
+    'everything' in inputs && 'No prefix selects these keys, so the command applies to all keys.',
+  ]).join(' ')
+}
+
 export function burstView(
   burst: Burst,
   cluster: string,
@@ -62,7 +78,7 @@ export function burstView(
     namespace: burst.namespace ?? '',
     inputs,
     command: command.slice(1, -1),
-    obstacle: isGone ? 'Neither etcd nor the backups have the state before it.' : '',
+    caveat: isGone ? 'Neither etcd nor the backups have the state before it.' : caveatOf(burst, inputs),
   }
 }
 
@@ -85,22 +101,16 @@ export function shownBursts(bursts: readonly Burst[]): readonly Burst[] {
 }
 
 /** Says what a survey could not read. */
-export const unreadTexts = (
-  { gaps, beginsLate }: KeySurvey,
-  problems: readonly string[],
-): readonly string[] =>
-  filled([
-    gaps.length > 0 &&
-      `Neither etcd's history nor the backups provided the changes of ${listed(
-        gaps.map(([from, last], at) =>
-          at === 0 && beginsLate
-            ? `the revisions up to ${last}`
-            : from === last
-              ? `revision ${from}`
-              : `revisions ${from} to ${last}`,
-        ),
-        5,
-      )}.`,
+export function unreadTexts({ gaps, beginsLate }: KeySurvey, problems: readonly string[]): readonly string[] {
+  const holes = gaps.slice(Number(beginsLate))
+  const named = holes.map(([from, last]) =>
+    from === last ? `revision ${from}` : `revisions ${from} to ${last}`,
+  )
+  return filled([
+    beginsLate &&
+      `The history begins after revision ${gaps[0]?.[1]}. Earlier changes were compacted, or precede a restore of the whole cluster, which raises the revision.`,
+    holes.length > 0 && `Neither etcd's history nor the backups provided the changes of ${listed(named, 5)}.`,
     ...problems.slice(0, 5),
     problems.length > 5 && `${countOf(problems.length - 5, 'more file')} could not be read.`,
   ])
+}

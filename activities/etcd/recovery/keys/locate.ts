@@ -78,7 +78,7 @@ export const keysLocate = defineAction({
     if (isOwn && (await hasRevision(keyspace, point.revision)))
       return inHistory(point.revision, `, which includes all writes up to ${point.wholeUntil}`)
     // A run reads every segment when it stages the keys.
-    if (context.isReadOnly) await find('all')
+    if (context.isPlanned) await find('all')
     return { inHistory: false, workHost, deletion, point }
   },
 })
