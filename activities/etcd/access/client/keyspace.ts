@@ -28,14 +28,14 @@ export interface Keyspace {
   count(range: KeyRange, revision: number): Promise<number>
   /** Reads a key at a revision (0 for the current one). */
   get(key: Buffer, revision: number): Promise<StoredKey | undefined>
-  /** Reads the current state of up to 128 keys. */
+  /** Reads the current state of a batch of keys. */
   getEach(keys: readonly Buffer[]): Promise<readonly (StoredKey | undefined)[]>
   /**
    * Yields complete revisions, starting at `from`. Can throw `HistoryCompacted` or `RevisionTooLarge`, and throws
    * `EtcdError` after an hour.
    */
   watch(range: KeyRange, from: number): AsyncIterable<readonly WatchedRevision[]>
-  /** Applies the writes in one transaction. Returns whether each write's condition was met. */
+  /** Applies a batch of `inTransactions`, in one transaction unless a condition fails. Returns whether each write's condition was met. */
   write(writes: readonly KeyWrite[]): Promise<readonly boolean[]>
   /** Returns the TTL that a lease was granted with, or undefined if it no longer exists. */
   leaseSeconds(id: string): Promise<number | undefined>
@@ -85,9 +85,8 @@ const leasesAnswer = z.object({ leases: z.array(leaseAnswer) })
 const readsAnswer = z.object({
   responses: z.array(z.object({ response_range: rangeAnswer.pick({ kvs: true }) })),
 })
-const flatAnswer = z.object({ succeeded: z.boolean() })
 const txnAnswer = z.object({
-  responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }).nullish() })),
+  responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }) })),
 })
 
 /** etcd visits the rest of the range for each page, to count its keys (`rangeKeys` in mvcc/kvstore_txn.go). */
@@ -124,6 +123,13 @@ export function keyspaceOver(
       limit = Math.min(pageKeys, 8 * kvs.length, Math.ceil(pageBytes / size))
     }
   }
+  const writeGroups = async (groups: readonly (readonly KeyWrite[])[]) => {
+    const shown = { keys: groups.flat().length, first: groups[0]?.[0]?.key }
+    const request: ITxnRequest = { success: groups.map(transactionOf) }
+    return txnAnswer
+      .parse(await change('Txn', request, shown))
+      .responses.map((one) => one.response_txn.succeeded)
+  }
   return {
     now: async () => (await readRange({ key: Buffer.from([0]), count_only: true }, timeouts.read)).header,
     async *list(range, revision) {
@@ -135,23 +141,28 @@ export function keyspaceOver(
     count: async (range, revision) => (await readRange({ ...range, revision, count_only: true })).count,
     get: async (key, revision) => (await readRange({ key, revision })).kvs[0],
     async getEach(keys) {
-      const request: ITxnRequest = { success: keys.map((key) => ({ request_range: { key } })) }
-      return readsAnswer.parse(await read('Txn', request)).responses.map((one) => one.response_range.kvs[0])
+      const readSome = async (some: readonly Buffer[]) => {
+        const request: ITxnRequest = { success: some.map((key) => ({ request_range: { key } })) }
+        return readsAnswer.parse(await read('Txn', request)).responses.map((one) => one.response_range.kvs[0])
+      }
+      return (await Promise.all(groupsOf(keys).map(readSome))).flat()
     },
     watch(range, from) {
       const countAt = (revision: number) => readRange({ ...range, revision, count_only: true })
       return watch({ channel, range, signal, countAt }, from)
     },
     async write(writes) {
-      const shown = { keys: writes.length, first: writes[0]?.key }
-      // One condition for all writes is much cheaper than a nested transaction for each, and usually holds.
-      if (writes.length > 1 && writes.every(({ ifAt }) => ifAt !== undefined)) {
-        const all: ITxnRequest = { compare: writes.map(conditionOf), success: writes.map(plainOf) }
-        if (flatAnswer.parse(await change('Txn', all, shown)).succeeded) return writes.map(() => true)
-      }
-      const request: ITxnRequest = { success: writes.map(operationOf) }
-      const { responses } = txnAnswer.parse(await change('Txn', request, shown))
-      return responses.map((one) => one.response_txn?.succeeded ?? true)
+      // One condition for a group is much cheaper than one transaction for each write, and usually holds.
+      const groups = groupsOf(writes)
+      const held = await writeGroups(groups)
+      const all: boolean[] = []
+      for (const [at, group] of groups.entries())
+        all.push(
+          ...(held[at] || group.length === 1
+            ? group.map(() => held[at] === true)
+            : await writeGroups(group.map((one) => [one]))),
+        )
+      return all
     },
     async leaseSeconds(ID) {
       const { grantedTTL } = timeToLiveAnswer.parse(await read('LeaseTimeToLive', { ID }, 2000))
@@ -181,19 +192,32 @@ const conditionOf = ({ key, ifAt = 0 }: KeyWrite): ICompare => ({
   mod_revision: ifAt,
 })
 
-const operationOf = (write: KeyWrite): IRequestOp =>
-  write.ifAt === undefined
-    ? plainOf(write)
-    : { request_txn: { compare: [conditionOf(write)], success: [plainOf(write)] } }
+const transactionOf = (group: readonly KeyWrite[]): IRequestOp => ({
+  request_txn: {
+    compare: group.filter(({ ifAt }) => ifAt !== undefined).map(conditionOf),
+    success: group.map(plainOf),
+  },
+})
 
-/** Splits writes into transactions within etcd's default limits: 128 operations, including nested ones, and 1.5 MiB. */
+/**
+ * By default, a request has at most 1.5 MiB, and a nested transaction 128 operations less those around it
+ * (`checkTxnRequest` in v3rpc/key.go). Each request costs two flushes of the audit log.
+ */
+const [mostGroups, groupWrites, requestBytes] = [4, 124, 2 ** 20]
+
+const groupsOf = <Item>(items: readonly Item[]): Item[][] =>
+  Array.from({ length: Math.ceil(items.length / groupWrites) }, (_, at) =>
+    items.slice(at * groupWrites, (at + 1) * groupWrites),
+  )
+
+/** Splits writes into batches for `Keyspace.write`. */
 export async function* inTransactions<Write extends KeyWrite>(
   writes: Iterable<Write> | AsyncIterable<Write>,
 ): AsyncGenerator<readonly Write[]> {
   let [batch, size]: [Write[], number] = [[], 0]
   for await (const write of writes) {
     const own = 2 * write.key.length + (write.value?.length ?? 0)
-    if (batch.length === 125 || (batch.length > 0 && size + own > 2 ** 20)) {
+    if (batch.length === mostGroups * groupWrites || (batch.length > 0 && size + own > requestBytes)) {
       yield batch
       ;[batch, size] = [[], 0]
     }

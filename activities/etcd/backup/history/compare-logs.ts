@@ -80,7 +80,7 @@ export function latestKeys(entries: readonly WalEntry[]): string[] {
  */
 const request = { header: 100, put: 4, deleteRange: 5, txn: 6 }
 const txn = { success: 2, failure: 3 }
-const operation = { put: 2, deleteRange: 3 }
+const operation = { put: 2, deleteRange: 3, txn: 4 }
 const keyField = 1
 
 /** Returns the first of the given fields that a message has. */
@@ -97,7 +97,8 @@ const isWrite = ({ data, changesMembers }: WalEntry): boolean =>
 /** Returns the key that an entry writes or deletes. For a transaction, that is the key of its last operation. */
 function keyOf(entry: WalEntry): Buffer | undefined {
   if (!isWrite(entry)) return undefined
-  const last = fieldIn(fieldIn(entry.data, request.txn), txn.success, txn.failure)
+  const outer = fieldIn(fieldIn(entry.data, request.txn), txn.success, txn.failure)
+  const last = fieldIn(fieldIn(outer, operation.txn), txn.success, txn.failure) ?? outer
   const plain = fieldIn(entry.data, request.put, request.deleteRange)
   return fieldIn(plain ?? fieldIn(last, operation.put, operation.deleteRange), keyField)
 }

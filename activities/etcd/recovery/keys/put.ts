@@ -53,7 +53,7 @@ const shared = {
 export const keysPut = defineAction({
   name: 'keys.put',
   title: 'restore the keys',
-  doc: 'Writes the keys staged by keys.stage to the running cluster, up to 125 per transaction. Skips any key that a client has written since keys.stage ran. Values are never written to the audit log.',
+  doc: 'Writes the keys staged by keys.stage to the running cluster, in transactions. Skips any key that a client has written since keys.stage ran. Values are never written to the audit log.',
   needs: ['api', 'workHost'],
   ...shared,
   run: (asked, context) =>
@@ -92,7 +92,7 @@ export const keysUndo = defineAction({
 })
 
 /** More would only make clients wait longer for their own writes. */
-const batchesAtOnce = 4
+const batchesAtOnce = 2
 
 /** `write` handles the keys of one transaction, and returns those that it skipped. */
 async function writeStagedKeys(
