@@ -165,7 +165,7 @@ steps:
         - { kind: warning, text: '${{ steps.found.deletion.doubt }}', brief: '${{ steps.found.deletion.doubtBrief }}' }
         - kind: warning
           text: ${{ steps.found.deletion.overwrite }}
-          brief: most were overwritten just before, and get those last values.
+          brief: most were overwritten just before, and get those last values. The details show how to get earlier ones.
         - kind: warning
           text: ${{ steps.found.deletion.stayingText }}
           brief: ${{ steps.found.deletion.stayingBrief }}
@@ -220,7 +220,7 @@ outputs:
   writtenMeanwhile: ${{ steps.put.passedNames }}
   others: ${{ vars.others }}
   stillMissing: ${{ steps.found.deletion.stayingText }}
-  unknown: ${{ steps.found.deletion.doubt }}
+  warnings: ${{ [steps.found.deletion.doubt, steps.found.deletion.overwrite].filter(text, text != "") }}
   undo: >-
     quorate run etcd-undo-keys --cluster ${{ inputs.cluster }} --input host=${{ vars.host }}
     --input path=${{ steps.staged.path }}

@@ -97,6 +97,17 @@ test('keys that are each marked and then deleted are one burst, from the first m
   expect(chosen).toMatchObject({ deleted: 100, first: { revision: 2 } })
 })
 
+test('an overwrite of new keys is a burst of its own', () => {
+  const { bursts } = find(
+    ['+', '~'].flatMap((how) => times(100, (at) => [[0, `${how}k${at}`]])),
+    false,
+  )
+  expect(bursts).toMatchObject([
+    { created: 100, changed: 0 },
+    { changed: 100, first: { revision: 102 } },
+  ])
+})
+
 test('an overwrite before a deletion is not taken for a mark', () => {
   const { chosen } = find([...times(20, (at) => [[0.1, `~k${at}`]]), ...loop(20)])
   expect(chosen).toMatchObject({

@@ -99,6 +99,7 @@ export class BurstFinder {
     const deleted = changes.filter(({ how }) => how === 'deleted')
     if (changes.length === 0) return
     if (deleted.length === 0) {
+      if (this.#overwritesNewKeys(changes)) this.#closeWrites()
       if (this.#slot && pausesBetween(this.#slot.first, mark) > 1) this.#closeSlot()
       this.#slot ??= this.#begin(mark)
       for (const change of changes) this.#count(this.#slot, mark, change)
@@ -198,6 +199,16 @@ export class BurstFinder {
       if (firstMark && firstMark.revision > born && marked >= Math.max(2, burst.deleted / 2))
         burst.first = firstMark
     this.#open = this.#open.filter((open) => !isOver(open))
+  }
+
+  /** The state before a burst that created a key cannot undo an overwrite of that key. */
+  #overwritesNewKeys(changes: readonly KeyChange[]): boolean {
+    const run = [this.#writes?.burst, this.#slot].filter((one) => one !== undefined)
+    const from = run[0]?.first.revision ?? Infinity
+    return (
+      run.reduce((sum, { created, changed }) => sum + created - 10 * changed, 0) > 0 &&
+      changes.some(({ key, how }) => how === 'changed' && (this.lives.get(key)?.born ?? 0) >= from)
+    )
   }
 
   /** Continues the burst of writes, unless there was a pause or their rate has changed tenfold. */

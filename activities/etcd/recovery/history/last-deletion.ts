@@ -117,7 +117,7 @@ export async function findLastDeletion(
       doubt: doubtBrief && `${doubtBrief} ${unread.join(' ')}`.trim(),
       doubtBrief,
       overwrite: before
-        ? `${before.count} of them were overwritten just before, and get those last values. For the earlier ones, use ${commandText({ runbook: restoreKeysRunbook, cluster: cluster.name, inputs: { ...selection.inputs, revision: String(before.revision - 1) } })}.`
+        ? `${before.count} of them were overwritten just before, and get those last values. For the earlier ones, use ${commandText({ runbook: restoreKeysRunbook, cluster: cluster.name, inputs: { ...selection.inputs, revision: String(before.revision - 1), overwrite: 'true' } })}.`
         : '',
     },
   }

@@ -27,7 +27,7 @@ export type KeySurvey = Awaited<ReturnType<typeof surveyKeys>>
 const routineKey = new RegExp(unimportantKeys)
 const isRoutine = (key: string): boolean => key.startsWith(registry) && routineKey.test(key)
 
-const topOf = (key: string): string => key.slice(0, key.indexOf('/', 1) + 1) || key.slice(0, 1)
+const topOf = (key: string): string => /^[ -~]{1,200}?\//.exec(key)?.[0] ?? key.slice(0, 1)
 const mostTops = 1000
 
 /** Reads a period's changes to the selected keys, and groups them. Folds those that a restore would not undo. */
