@@ -79,7 +79,10 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     )
     expect(found).toMatchObject({
       point: { revision: before },
-      deletion: { stayingText: expect.stringMatching(/^1 key deleted .* -i key=app\/routine /) },
+      deletion: {
+        text: expect.stringMatching(/up to revision \d+ were not searched/),
+        stayingText: expect.stringMatching(/^1 key deleted .* -i key=app\/routine /),
+      },
     })
     expect([staged['leased'].count, put]).toEqual([40, { done: 299, passed: 1, passedNames: ['"app/7"'] }])
     expect(await at.act('keys.put', file)).toEqual(put)

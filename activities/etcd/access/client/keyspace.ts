@@ -35,7 +35,7 @@ export interface Keyspace {
    * `EtcdError` after an hour.
    */
   watch(range: KeyRange, from: number): AsyncIterable<readonly WatchedRevision[]>
-  /** Applies a batch of `inTransactions`, in one transaction unless a condition fails. Returns whether each write's condition was met. */
+  /** Applies a batch from `inTransactions`. Returns whether each write's condition was met. */
   write(writes: readonly KeyWrite[]): Promise<readonly boolean[]>
   /** Returns the TTL that a lease was granted with, or undefined if it no longer exists. */
   leaseSeconds(id: string): Promise<number | undefined>

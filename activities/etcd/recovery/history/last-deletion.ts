@@ -102,6 +102,8 @@ export async function findLastDeletion(
         burst.changed > 0 &&
           view.namespace === '' &&
           'Keys that were written meanwhile get the values that they had before.',
+        (after > 1 || survey.beginsLate) &&
+          `Deletions up to revision ${survey.beginsLate ? survey.gaps[0]?.[1] : after} were not searched.`,
       ]).join(' '),
       stayingBrief: largest
         ? `${countOf(largest[1], 'key')} deleted ${briefMoment(viewOf(largest[0]))}${staying.length > 1 ? ` and ${count(staying.slice(1))} more` : ''} will stay missing.`

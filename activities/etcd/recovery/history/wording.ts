@@ -100,7 +100,7 @@ export function shownBursts(bursts: readonly Burst[]): readonly Burst[] {
   return [...new Set(some)].slice(0, mostShown).toSorted((a, b) => b.first.revision - a.first.revision)
 }
 
-/** Says what a survey could not read. */
+/** Describes the revisions and files that could not be read. */
 export function unreadTexts({ gaps, beginsLate }: KeySurvey, problems: readonly string[]): readonly string[] {
   const holes = gaps.slice(Number(beginsLate))
   const named = holes.map(([from, last]) =>

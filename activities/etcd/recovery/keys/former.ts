@@ -1,15 +1,9 @@
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
-import {
-  inTransactions,
-  type KeyRange,
-  type Keyspace,
-  type KeyWrite,
-  noLease,
-} from '../../access/client/keyspace.ts'
+import { type KeyRange, type Keyspace, type KeyWrite, noLease } from '../../access/client/keyspace.ts'
 import type { StoredKey } from '../../access/client/stored-key.ts'
 import { scratchLimitMs, withScratchEtcd } from '../../access/temporary/scratch.ts'
-import { collect, inOrder } from '../../../common/in-order.ts'
+import { writeAll } from '../../applications/leases/rewrite.ts'
 import { revisionOf } from '../../backup/continuous/chain.ts'
 import { changesOf } from '../../backup/continuous/changes-of.ts'
 import type { RestorePoint } from '../../backup/continuous/point.ts'
@@ -40,7 +34,7 @@ export function withFormerKeys<Result>(
     const batch = new Map<string, KeyWrite>()
     let bytes = 0
     const flush = async (): Promise<void> => {
-      await collect(inOrder(inTransactions(batch.values()), 4, (some) => keyspace.write(some)))
+      await writeAll(keyspace, batch.values())
       batch.clear()
       bytes = 0
     }
