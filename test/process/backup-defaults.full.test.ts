@@ -4,6 +4,7 @@ import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { parseDocument } from 'yaml'
+import { snapshotBytes } from '../../activities/etcd/backup/snapshots/snapshot.ts'
 import { createEtcdClient } from '../../lab/etcd-client.ts'
 import { whyNoHostsLab } from '../../lab/hosts/requirements.ts'
 import { quorate } from '../support/command.ts'
@@ -173,15 +174,17 @@ withMounts(
     const disk = join(at.root, 'small')
     fs.mkdirSync(disk)
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=20m', 'small', disk])
-    const fill = () => {
+    const sizeOf = ([copy = '']: readonly string[]) => fs.statSync(pathOf(copy)).size
+    const leaveFree = (bytes: number) => {
       const { bavail, bsize } = fs.statfsSync(disk)
-      fs.appendFileSync(join(disk, 'other'), Buffer.alloc(bavail * bsize - 16 * 2 ** 20 - 12_000))
+      fs.appendFileSync(join(disk, 'other'), Buffer.alloc(bavail * bsize - bytes))
     }
     try {
       setBackup(at.lab.inventory, { host: 'h3', directory: disk })
       const oldest = await backUp(5)
-      for (let count = 0; count < 7; count++) await backUp()
-      fill()
+      for (let count = 0; count < 6; count++) await backUp()
+      // The database grows by whole pages, at moments that depend on when etcd commits.
+      leaveFree(snapshotBytes(sizeOf(await backUp())) - Math.floor(sizeOf(oldest) / 2))
       run.isUnsigned = true
       await expect(at.act('etcd.backup')).rejects.toThrow(/Not enough free space on h3/)
       run.isUnsigned = false
