@@ -3,7 +3,9 @@ import type { Json } from '../../dsl/program/program.ts'
 /** Converts a value to plain JSON, as stored in the audit log and in Temporal histories. */
 export function asJson(value: unknown): Json {
   const text = JSON.stringify(value)
-  return text === undefined ? null : JSON.parse(text, withoutPrototypes)
+  if (text === undefined) return null
+  // A reviver makes parsing several times slower.
+  return JSON.parse(text, text.includes('"__proto__"') ? withoutPrototypes : undefined)
 }
 
 /** Drops `__proto__`, because code that copies that key would change the prototype of the copy. */

@@ -2,8 +2,9 @@ import { meter } from './cel-meter.ts'
 import { readsOf } from './cel-tree.ts'
 import { childTree, doubleTree, fromCel, toCel, type DoubleTree } from './functions/cel-values.ts'
 import { celEnvironment, parseCel } from './cel.ts'
-import { isJsonMap, isRecord, type Json, mapValues, own, type Values } from '../util/json.ts'
+import { isJsonMap, type Json, mapValues, own, type Values } from '../util/json.ts'
 import type { Expression, Place, Template } from '../program/program.ts'
+import { cached } from '../util/cached.ts'
 import { uncapitalized } from '../util/text.ts'
 import { type PartRead, partsRead, pathOf } from './parts-read.ts'
 import { WantedParts } from './wanted-parts.ts'
@@ -63,7 +64,12 @@ export function asText(value: Json): string {
 /** Narrows a scope to the values that an expression reads, to keep activity arguments small. */
 export function narrow(expression: Expression, scope: Values): Values {
   const { reads, ofInventory } = attempt(expression, () => prepared(expression))
-  const narrowed = Object.fromEntries([...reads].flatMap(([root, names]) => narrowRoot(scope, root, names)))
+  const narrowed: Record<string, Json> = {}
+  for (const [root, names] of reads) {
+    const value = own(scope, root)
+    if (value !== undefined)
+      narrowed[root] = names === 'all' || !isJsonMap(value) ? value : fieldsOf(value, names)
+  }
   const { inventory } = narrowed
   if (!isJsonMap(inventory)) return narrowed
   // Prune the inventory. Otherwise, each step in a loop over thousands of hosts would convert the data of all hosts.
@@ -80,13 +86,13 @@ export const inventoryReadsBy = (expression: Expression): readonly PartRead[] =>
  * Returns the names that an expression reads, such as `steps.ID`, `vars.NAME`, `inputs.NAME` and `gate`. `steps.*`
  * means that it reads all steps.
  */
-export function readsBy(expression: Expression): readonly string[] {
+export const readsBy = cached((expression: Expression): readonly string[] => {
   const { reads } = attempt(expression, () => prepared(expression))
   return [...reads].flatMap(([root, names]) => {
     if (names !== 'all') return [...names].map((name) => `${root}.${name}`)
     return isByParts(root) ? [`${root}.*`] : [root]
   })
-}
+})
 
 /** Returns the names read by the expressions in a template. */
 export function readsByTemplate(template: Template): readonly string[] {
@@ -133,19 +139,20 @@ function reasonOf(error: unknown): string {
 function run(expression: Expression, scope: Values): unknown {
   const { run: evaluateCel, doubles } = prepared(expression)
   const budget = { values: limits.parts }
-  const variables = Object.entries(narrow(expression, scope)).map(([name, value]): [string, unknown] => [
-    name,
+  const variables = mapValues(narrow(expression, scope), (value, name) =>
     toCel(value, childTree(doubles, name), budget),
-  ])
+  )
   resetWork(scope[stepLimitKey])
-  return evaluateCel(Object.fromEntries(variables))
+  return evaluateCel(variables)
 }
 
-function narrowRoot(scope: Values, root: string, names: NamesRead): readonly [string, Json][] {
-  const value = own(scope, root)
-  if (value === undefined) return []
-  if (names === 'all' || !isRecord(value)) return [[root, value]]
-  return [[root, Object.fromEntries(Object.entries(value).filter(([name]) => names.has(name)))]]
+function fieldsOf(map: Values, names: ReadonlySet<string>): Values {
+  const fields: Record<string, Json> = {}
+  for (const name of names) {
+    const value = own(map, name)
+    if (value !== undefined) fields[name] = value
+  }
+  return fields
 }
 
 const environment = celEnvironment({ unlistedVariablesAreDyn: true })
@@ -153,7 +160,9 @@ const maxCached = 2000
 /** Parsed expressions. The cache does not affect results, so workflows stay deterministic. */
 const cache = new Map<string, Prepared>()
 
-function prepared(expression: Expression): Prepared {
+const prepared = cached(parsedOnce)
+
+function parsedOnce(expression: Expression): Prepared {
   const key = JSON.stringify([expression.source, expression.doubles ?? []])
   const known = cache.get(key)
   if (known !== undefined) return known

@@ -55,6 +55,7 @@ export const withoutBrackets = (text: string): string => text.replace(/^\[(.*)\]
 
 /** Parses an IPv6 address into its eight groups and its zone. Returns undefined for anything else. */
 function numbersOf(text: string): readonly [numbers: readonly string[], zone?: string] | undefined {
+  if (!text.includes(':')) return undefined
   const [written = '', zone, ...more] = text.split('%')
   const address = written.toLowerCase()
   const [, head = address, last = ''] = /^(.*:)(\d+\.\d+\.\d+\.\d+)$/.exec(address) ?? []

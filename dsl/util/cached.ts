@@ -2,8 +2,8 @@
 export function cached<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const cache = new WeakMap<Key, { readonly value: Value }>()
   return (key) => {
-    const entry = cache.get(key) ?? { value: compute(key) }
-    cache.set(key, entry)
+    let entry = cache.get(key)
+    if (entry === undefined) cache.set(key, (entry = { value: compute(key) }))
     return entry.value
   }
 }

@@ -19,6 +19,7 @@ export class Scope {
   readonly #locals: Values
   readonly #shared: Shared
   #outputs: Values
+  #latest: Readonly<Record<'vars' | 'steps' | 'values', Values>> | undefined
 
   private constructor(initial: InitialValues, locals: Values, shared: Shared, outputs: Values) {
     this.#initial = initial
@@ -83,8 +84,12 @@ export class Scope {
     variables.current = { ...variables.current, ...values }
   }
 
+  /** Returns the same object until a value changes. */
   values(): Values {
-    return { ...this.#initial, vars: this.#shared.variables.current, steps: this.#outputs, ...this.#locals }
+    const [vars, steps] = [this.#shared.variables.current, this.#outputs]
+    if (this.#latest?.vars !== vars || this.#latest.steps !== steps)
+      this.#latest = { vars, steps, values: { ...this.#initial, vars, steps, ...this.#locals } }
+    return this.#latest.values
   }
 }
 

@@ -2,7 +2,7 @@ import type { UsesStep } from '../../dsl/program/program.ts'
 import { defined } from '../../dsl/util/json.ts'
 import type { PlannedStep, Preview, PreviewRequest } from '../contract/plan.ts'
 import { isNotConfigured } from '../interpreter/summary.ts'
-import { certaintyOf, doubtOf, markOf, predictAll, predictEach } from './plan-knowledge.ts'
+import { certaintyOf, doubtOf, markOf, predictEach, type Predictions, wholeOf } from './plan-knowledge.ts'
 import type { Details, PlanContext, PlanLines } from './plan-lines.ts'
 
 /** Plans the steps that make changes, by previewing their actions. */
@@ -19,13 +19,14 @@ export class PlanChanges {
 
   async change(step: UsesStep, here: PlanContext): Promise<void> {
     const { notes, start } = this.#lines
-    this.#lines.noteChange(step, here)
+    const parts = predictEach(step.with, here)
+    this.#lines.noteChange(step, here, parts)
     const effect = start.program.actions[step.uses]?.effect
     const details = { action: step.uses, ...defined({ effect }), ...this.#lines.undoOf(step, here) }
-    const input = predictAll(step.with, here)
+    const input = wholeOf(parts)
     if (input.kind === 'wrong') return this.#lines.addFailing(step, here, input, details)
     if (input.kind === 'unknown')
-      return this.#withUnknownInput(step, here, { ...details, ...certaintyOf(input) })
+      return this.#withUnknownInput(step, here, parts, { ...details, ...certaintyOf(input) })
     const call = this.#lines.callOf(step, step.uses, input.value, here)
     const preview = await start.ports.preview(call, notes.model, [], this.#recovery)
     const doubt = doubtOf(input) ?? this.#lines.doubt
@@ -68,9 +69,13 @@ export class PlanChanges {
   }
 
   /** Plans a step with an incomplete input. Its preview predicts the membership, but not the commands. */
-  async #withUnknownInput(step: UsesStep, here: PlanContext, details: Details): Promise<void> {
+  async #withUnknownInput(
+    step: UsesStep,
+    here: PlanContext,
+    { known, missing }: Predictions,
+    details: Details,
+  ): Promise<void> {
     const { notes, start } = this.#lines
-    const { known, missing } = predictEach(step.with, here)
     const call = this.#lines.callOf(step, step.uses, known, here)
     const preview = await start.ports.preview(call, notes.model, missing)
     const standing = notes.follow(preview, here.path, call.summary)

@@ -2,6 +2,7 @@ import { readsBy, readsByTemplate, render } from '../../dsl/expression/expressio
 import type { Expression, Step, Template } from '../../dsl/program/program.ts'
 import type { Condition, PlanMark } from '../contract/plan.ts'
 import type { Scope } from '../interpreter/scope.ts'
+import { cached } from '../../dsl/util/cached.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
 
@@ -28,8 +29,11 @@ export type Prediction<Value> =
  */
 export class Doubts {
   readonly #byName = new Map<string, Doubt>()
+  /** The last result of `without`, which every expression of a step asks for. */
+  #latest: { readonly values: Values; readonly known: Values } | undefined
 
   set(name: string, doubt: Doubt | undefined): void {
+    this.#latest = undefined
     if (doubt === undefined) this.#byName.delete(name)
     else this.#byName.set(name, doubt)
   }
@@ -40,15 +44,21 @@ export class Doubts {
 
   /** Returns a `Doubt` for each uncertain name that an expression reads. `steps.*` matches all steps. */
   of(reads: readonly string[]): readonly Doubt[] {
-    return [...this.#byName].flatMap(([name, doubt]) =>
-      reads.includes(name) || reads.includes(`${name.split('.')[0]}.*`) ? [doubt] : [],
-    )
+    if (reads.length === 0) return []
+    const roots = reads.filter((name) => name.endsWith('.*')).map((name) => name.slice(0, -1))
+    const found = []
+    for (const [name, doubt] of this.#byName)
+      if (reads.includes(name) || roots.some((root) => name.startsWith(root))) found.push(doubt)
+    return found
   }
 
   /** Removes unknown names, because any values they have are left over from an earlier iteration. */
   without(values: Values): Values {
-    const hidden = [...this.#byName].flatMap(([name, { kind }]) => (kind === 'unknown' ? [name] : []))
-    return hidden.reduce(withoutName, values)
+    if (this.#latest?.values !== values) {
+      const hidden = [...this.#byName].filter(([, { kind }]) => kind === 'unknown')
+      this.#latest = { values, known: hidden.reduce((rest, [name]) => withoutName(rest, name), values) }
+    }
+    return this.#latest.known
   }
 }
 
@@ -56,7 +66,7 @@ function withoutName(values: Values, name: string): Values {
   const [root = '', field] = name.split('.')
   if (field === undefined) return omit(values, root)
   const map = values[root]
-  return isJsonMap(map) ? { ...values, [root]: omit(map, field) } : values
+  return isJsonMap(map) && Object.hasOwn(map, field) ? { ...values, [root]: omit(map, field) } : values
 }
 
 const omit = (map: Values, name: string): Values =>
@@ -95,10 +105,15 @@ export const predictExpression = <Value>(
   evaluate: (values: Values) => Value,
 ): Prediction<Value> => predict(readsBy(expression), expression.source, knowledge, evaluate)
 
-export const predictTemplate = (template: Template, knowledge: Knowledge): Prediction<Json> =>
-  predict(readsByTemplate(template), JSON.stringify(template), knowledge, (values) =>
-    render(template, values),
-  )
+const aboutTemplate = cached((template: Template) => ({
+  reads: readsByTemplate(template),
+  text: JSON.stringify(template),
+}))
+
+export function predictTemplate(template: Template, knowledge: Knowledge): Prediction<Json> {
+  const { reads, text } = aboutTemplate(template)
+  return predict(reads, text, knowledge, (values) => render(template, values))
+}
 
 /** Predicts several values. `known` contains the predictions, and `missing` names the values that are unknown. */
 export function predictEach(templates: Readonly<Record<string, Template>>, knowledge: Knowledge) {
@@ -111,12 +126,15 @@ export function predictEach(templates: Readonly<Record<string, Template>>, knowl
   return { each, known, missing: each.flatMap(([name, { kind }]) => (kind === 'value' ? [] : [name])) }
 }
 
+export type Predictions = ReturnType<typeof predictEach>
+
 /** Predicts the whole input of an action. If any part is unknown, the whole input is unknown. */
-export function predictAll(
+export const predictAll = (
   templates: Readonly<Record<string, Template>>,
   knowledge: Knowledge,
-): Prediction<Values> {
-  const { each, known } = predictEach(templates, knowledge)
+): Prediction<Values> => wholeOf(predictEach(templates, knowledge))
+
+export function wholeOf({ each, known }: Predictions): Prediction<Values> {
   const all = each.map(([, one]) => one)
   const gap = all.find((one) => one.kind === 'wrong') ?? all.find((one) => one.kind === 'unknown')
   if (gap !== undefined) return gap

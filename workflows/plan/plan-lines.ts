@@ -67,6 +67,8 @@ export class PlanLines {
   readonly notes: PlanNotes
   /** Summary of the most recent step that would change something. */
   #change: string | undefined
+  /** The last result of `summary`, which is needed several times for one step. */
+  #latest: { readonly step: Step; readonly values: Values; readonly summary: string } | undefined
   /** The unreachable hosts. Set only if a survey in this plan found that the cluster has lost quorum. */
   unreachable: readonly string[] | undefined
   /**
@@ -131,7 +133,10 @@ export class PlanLines {
   }
 
   summary(step: Step, here: PlanContext): string {
-    return summaryOf(step, this.start.program.actions, knownValues(here))
+    const values = knownValues(here)
+    if (this.#latest?.step !== step || this.#latest.values !== values)
+      this.#latest = { step, values, summary: summaryOf(step, this.start.program.actions, values) }
+    return this.#latest.summary
   }
 
   /** Returns a step's undo steps and, if it is a point of no return, the reason. */
@@ -152,8 +157,11 @@ export class PlanLines {
   }
 
   /** Records a change for the preflight check. */
-  noteChange(step: UsesStep | ManualStep, here: PlanContext): void {
-    const { known, missing } = predictEach(step.kind === 'uses' ? step.with : {}, here)
+  noteChange(
+    step: UsesStep | ManualStep,
+    here: PlanContext,
+    { known, missing } = predictEach({}, here),
+  ): void {
     this.notes.changes.push({
       step: here.path,
       summary: this.summary(step, here),

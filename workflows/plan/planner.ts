@@ -23,6 +23,7 @@ import {
   ownSteps,
   predictEach,
   predictExpression,
+  type Predictions,
   predictTemplate,
 } from './plan-knowledge.ts'
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
@@ -148,6 +149,7 @@ export class Planner {
    */
   async #withParts(step: Step, here: PlanContext): Promise<void> {
     await this.#needed(step, step.rescue ? { ...here, rescued: true } : here)
+    if (!step.rescue && !step.always) return
     const summary = this.#lines.summary(step, here)
     if (step.rescue) {
       const rescue = { ...inside(partContext('rescue', here)), happens: 'perhaps' } as const
@@ -347,11 +349,7 @@ function namedIn(step: Step): Step {
 const inside = (here: PlanContext): PlanContext => ({ ...here, depth: here.depth + 1 })
 
 /** Validates the known inputs of a call and applies defaults. Throws `StepFailure` if any is invalid. */
-function knownInputs(
-  { inputs }: CallStep,
-  { known, missing }: ReturnType<typeof predictEach>,
-  { scope }: PlanContext,
-): Values {
+function knownInputs({ inputs }: CallStep, { known, missing }: Predictions, { scope }: PlanContext): Values {
   const specs = Object.entries(inputs).filter(([name]) => !missing.includes(name))
   const checked = checkCallInputs(Object.fromEntries(specs), known, scope)
   if (checked.ok) return checked.value

@@ -1,5 +1,6 @@
 import { readsBy, readsByTemplate } from '../../dsl/expression/expression.ts'
-import type { Step, Template } from '../../dsl/program/program.ts'
+import type { Program, Step, Template } from '../../dsl/program/program.ts'
+import { cached } from '../../dsl/util/cached.ts'
 import type { PlanPorts } from '../contract/plan.ts'
 import type { PreflightRequest, UpcomingChange } from '../contract/preflight.ts'
 import { initialValues } from '../interpreter/initial-values.ts'
@@ -15,7 +16,7 @@ export async function findUpcomingChanges(
   breathe?: PlanPorts['breathe'],
 ): Promise<readonly UpcomingChange[]> {
   const { run, program, startedAt, ended } = request
-  const needed = new Set(neededIn(program.steps, []))
+  const needed = neededBy(program)
   const planner = new Planner({
     program,
     given: initialValues(request, run, startedAt),
@@ -35,6 +36,8 @@ export async function findUpcomingChanges(
   await planner.plan()
   return planner.notes.changes
 }
+
+const neededBy = cached((program: Program) => new Set(neededIn(program.steps, [])))
 
 /**
  * Returns the steps whose outputs determine which steps run and with which inputs. The `outputs` of a called runbook

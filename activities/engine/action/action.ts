@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { cached } from '../../../dsl/util/cached.ts'
 import type { ActionSpec, JsonSchema, PreconditionSpec, NameKind } from '../../../dsl/program/action-spec.ts'
 import type { ClusterModel } from '../../../dsl/inventory/cluster-model.ts'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
@@ -308,6 +309,8 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
 ): Action {
   const { name, title, doc, effect, needs, subject, example, input, output, preconditions = [] } = definition
   const { service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt } = definition
+  const asInput = z.custom<z.output<In>>()
+  const inputOf = cached(({ inputs }: Pick<PreconditionSpec, 'inputs'>) => partOf(input, inputs))
   return Object.freeze({
     ...{ name, title, doc, effect, needs, subject, example },
     ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt }),
@@ -321,7 +324,7 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     prepare: (raw: unknown) => prepared(definition, raw),
     bindPrecondition: (wanted: string, raw: Values) => {
       const precondition = preconditions.find((one) => one.name === wanted)
-      return precondition && bind(precondition, partOfInput(definition, precondition.inputs, raw))
+      return precondition && bind(precondition, asInput.parse(validated(name, inputOf(precondition), raw)))
     },
   })
 }
@@ -368,15 +371,9 @@ function specOf(precondition: Precondition<never>): PreconditionSpec {
   return { name, requires, inputs, establishedBy, ...(onAnyHost && { onAnyHost }) }
 }
 
-/** Validates only the input fields that a precondition reads, and applies their defaults. */
-function partOfInput<In extends z.ZodObject>(
-  { name, input }: { readonly name: string; readonly input: In },
-  fields: readonly string[],
-  raw: Values,
-): z.output<In> {
-  const shape = Object.fromEntries(Object.entries(input.shape).filter(([field]) => fields.includes(field)))
-  return z.custom<z.output<In>>().parse(validated(name, z.object(shape), raw))
-}
+/** Returns the schema of the input fields that a precondition reads. */
+const partOf = ({ shape }: z.ZodObject, fields: readonly string[]): z.ZodObject =>
+  z.object(Object.fromEntries(Object.entries(shape).filter(([field]) => fields.includes(field))))
 
 /** Parses an action's input. Throws an `InputError` that lists every invalid field. */
 function validated<Schema extends z.ZodObject>(name: string, schema: Schema, raw: unknown): z.output<Schema> {

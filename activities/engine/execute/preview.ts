@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { z } from 'zod'
 import { type Json, recordOf, type Values } from '../../../dsl/util/json.ts'
 import { overrideRisk } from '../../../dsl/policy/guards.ts'
 import { type ClusterModel, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
@@ -98,7 +97,7 @@ function predicted(
 
 /** Replaces the plan's key with `RUN`, because the actual run will have a different key. */
 function withoutRunKey<Part extends object>(preview: Part, key: string): Part {
-  return z.custom<Part>().parse(JSON.parse(JSON.stringify(preview).replaceAll(key, 'RUN')))
+  return JSON.parse(JSON.stringify(preview).replaceAll(key, 'RUN'))
 }
 
 /**

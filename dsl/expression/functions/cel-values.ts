@@ -1,5 +1,5 @@
 import { cached } from '../../util/cached.ts'
-import { isJsonList, isRecord, type Json } from '../../util/json.ts'
+import { isJsonList, isRecord, type Json, type Values } from '../../util/json.ts'
 import { mapEntries, limits } from './work.ts'
 import { grouped } from '../../util/duration.ts'
 
@@ -60,14 +60,26 @@ export function toCel(value: Json, tree: DoubleTree, budget: Budget, depth = 0):
   }
   const before = budget.values
   const inner = (item: Json, key: string) => toCel(item, childTree(tree, key), budget, depth + 1)
-  // `value.map` would return an array from the value's own realm, which cel-js does not recognize.
-  const converted = isJsonList(value)
-    ? Array.from(value, (item) => inner(item, '*'))
-    : new Map(Object.entries(value).map(([key, item]) => [key, inner(item, key)]))
+  const converted = isJsonList(value) ? listOf(value, inner) : mapOf(value, inner)
   const parts = before - budget.values
-  if (parts > 100) largeValues(tree).set(value, { converted, parts, depth })
+  if (parts > smallParts) largeValues(tree).set(value, { converted, parts, depth })
   return converted
 }
+
+type Convert = (item: Json, key: string) => CelValue
+
+/** `list.map` would return an array from the list's own realm, which cel-js does not recognize. */
+const listOf = (list: readonly Json[], convert: Convert): CelValue =>
+  [...list].map((item) => convert(item, '*'))
+
+function mapOf(map: Values, convert: Convert): CelValue {
+  const converted = new Map<string, CelValue>()
+  for (const [key, item] of Object.entries(map)) converted.set(key, convert(item, key))
+  return converted
+}
+
+/** A value with no more parts than this is converted faster than it is cached. */
+const smallParts = 20
 
 /** Caches large values, which every iteration of a loop might read. This is safe because values are immutable. */
 const largeValues = cached(
@@ -85,6 +97,24 @@ export function fromCel(value: unknown, left: { parts: number; characters: numbe
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
   if (typeof value === 'number') return finite(value)
   if (typeof value === 'bigint') return exact(value)
+  if (typeof value !== 'object') return collectionFromCel(value, left)
+  const known = largeResults.get(value)
+  if (known !== undefined && known.parts <= left.parts && known.characters <= left.characters) {
+    left.parts -= known.parts
+    left.characters -= known.characters
+    return known.json
+  }
+  const { parts, characters } = left
+  const json = collectionFromCel(value, left)
+  if (parts - left.parts > smallParts)
+    largeResults.set(value, { json, parts: parts - left.parts, characters: characters - left.characters })
+  return json
+}
+
+/** A runbook passes the same large outputs from step to step. */
+const largeResults = new WeakMap<object, { json: Json; parts: number; characters: number }>()
+
+function collectionFromCel(value: unknown, left: { parts: number; characters: number }): Json {
   if (Array.isArray(value)) return value.map((item) => fromCel(item, left))
   if (!(value instanceof Map) && !(isRecord(value) && Object.getPrototypeOf(value) === Object.prototype))
     throw new Error('its value is not a string, number, bool, list or map')
