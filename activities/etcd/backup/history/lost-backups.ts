@@ -69,7 +69,7 @@ export function lostAmong(expected: readonly ExpectedBackup[], served: HistoryPo
 }
 
 /** A run that was interrupted, or a custom runbook, may have restored the data without recording a timeline. */
-async function isRestoredByRun({ remote, layout }: EtcdHost): Promise<boolean> {
+export async function isRestoredByRun({ remote, layout }: EtcdHost): Promise<boolean> {
   const marked = await attempt(() => succeeds(remote, 'test', '-f', `${layout.dataDir}/${madeByFile}`))
   return 'value' in marked && marked.value
 }

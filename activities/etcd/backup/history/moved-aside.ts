@@ -1,3 +1,4 @@
+import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { readOutput } from '../../access/host/ask.ts'
 import { readDataDirectories } from '../../access/host/data-directories.ts'
 import type { EtcdHost } from '../../access/host/etcd-host.ts'
@@ -9,16 +10,21 @@ import { positionInHistory } from './place.ts'
 /** Lists the three newest logs in directories such as `DATADIR.bak` and `DATADIR/member.old`, except those of runs. */
 const listScript = String.raw`ls -dt "$1"?*/member/wal "$1"/member?*/wal 2>/dev/null | grep -vF "$1.quorate-" | head -n 3`
 
+export async function listMovedLogs(host: RemoteHost, dataDir: string): Promise<readonly string[]> {
+  return (await readOutput(host, 'The list of directories', listScript, [dataDir]))
+    .split('\n')
+    .filter(Boolean)
+}
+
 /** Finds directories of the lost history that someone moved aside on a host. `log` is that of the served data. */
 export async function findMovedAside(
   { name: host, remote, layout, context }: EtcdHost,
   history: ClusterHistory,
   log: WalSegment | undefined,
 ): Promise<{ copies: readonly PlacedCopy[]; unknown: readonly string[] }> {
-  const listed = await readOutput(remote, 'The list of directories', listScript, [layout.dataDir])
   const copies: PlacedCopy[] = []
   const unknown: string[] = []
-  for (const walDir of listed.split('\n').filter(Boolean)) {
+  for (const walDir of await listMovedLogs(remote, layout.dataDir)) {
     const path = walDir.replace(/(\/member)?\/wal$/, '')
     const { identity } = (await readDataDirectories(remote, { dataDir: path, walDir })).inPlace ?? {}
     if (!identity) unknown.push(`Could not identify the data in ${host}:${path}.`)

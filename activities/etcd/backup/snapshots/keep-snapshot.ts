@@ -1,4 +1,5 @@
 import { ActionError, attempt, isHostFailure } from '../../../common/failure.ts'
+import type { ActionContext } from '../../../engine/action/action.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { removeArgv } from '../../../host/files/shell-functions.ts'
 import { forgetJob } from '../../../host/ssh/forget-job.ts'
@@ -66,8 +67,14 @@ export async function keepSnapshot(
   )
   // The unencrypted snapshot must not stay on the host that saved it, unless it is one of the copies.
   if (!stored.copies.some(({ host, path }) => host === keeping.from && path === saved))
-    await taker.job(jobKey(context, 'forget'), { argv: removeArgv(saved) }, { signal: context.signal })
+    await removeSaved(context, keeping.from, saved)
   return stored
+}
+
+export async function removeSaved(context: ActionContext, host: string, path: string): Promise<void> {
+  await context
+    .host(host)
+    .job(jobKey(context, 'forget'), { argv: removeArgv(path) }, { signal: context.signal })
 }
 
 type Stored = Awaited<ReturnType<typeof storeCopies>>

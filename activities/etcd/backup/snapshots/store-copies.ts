@@ -105,7 +105,7 @@ function timelinesOf(records: readonly TimelineRecord[], facts: Storing['facts']
   return [{ quorate: 'timeline/1', cluster, clusterId, ...first, replaces: '', parent: '', revision: 0, run }]
 }
 
-async function storeFile(
+export async function storeFile(
   context: ActionContext,
   { host, directory, path }: BackupLocation & { readonly path: string },
   { from, taken, encrypt, facts, bytesPerSecond }: Storing,
@@ -127,7 +127,7 @@ async function storeFile(
 }
 
 /** Without a manifest, a file does not count as a backup. */
-async function writeManifest(context: ActionContext, { host, path, manifest }: Backup): Promise<void> {
+export async function writeManifest(context: ActionContext, { host, path, manifest }: Backup): Promise<void> {
   const { signal } = context
   const stdin = `${JSON.stringify(manifest, undefined, 2)}\n`
   if (isNoHost(host))

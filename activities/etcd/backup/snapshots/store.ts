@@ -131,7 +131,7 @@ const isInReadOnly = ({ inventory }: CheckingContext, { host, path, manifest: sa
     (one) => one.readOnly && one.host === host && pathIn(one.directory, saved.file) === path,
   ) === true
 
-async function compareWithManifest(
+export async function compareWithManifest(
   context: DestinationContext,
   { host, path, manifest: { cluster, storedSha256 } }: Backup,
 ): Promise<string> {
@@ -190,14 +190,18 @@ function parseListed(place: BackupLocation, listed: readonly Listed[]): Backups 
 }
 
 /** A timeline, a check, or a manifest together with the facts about its backup file. */
-interface Listed {
+export interface Listed {
   readonly name: string
   readonly content: unknown
   readonly bytes: number | undefined
   readonly isModified?: boolean
 }
 
-async function listOnHost(host: RemoteHost, directory: string, prefix: string): Promise<readonly Listed[]> {
+export async function listOnHost(
+  host: RemoteHost,
+  directory: string,
+  prefix: string,
+): Promise<readonly Listed[]> {
   const exited = await askScript(host, listScript, [directory, prefix], { prints: 'data' })
   if (exited.code !== 0) throw new ActionError(whyFailed(exited))
   const lines = exited.stdout.split('\n').map((line) => line.split('\t'))

@@ -5,6 +5,7 @@ import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
 import { workersMachine } from '../../../../dsl/inventory/workers-machine.ts'
 import type { Answer } from '../../../common/answer.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
+import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { readOutput } from '../../access/host/ask.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { type BackupLocation, defaultLocation, workerLocation } from '../snapshots/destinations.ts'
@@ -22,6 +23,10 @@ const bootIdFile = '/proc/sys/kernel/random/boot_id'
  */
 const machineScript = `{ cat ${bootIdFile} 2>/dev/null || uname -n; printenv QUORATE_LAB; } | tr -d '\\n'`
 
+export function readMachineId(host: RemoteHost): Promise<string> {
+  return readOutput(host, 'The boot ID', machineScript, [])
+}
+
 /** Asks some hosts which machine they are, in the background. */
 export class Machines {
   readonly #scope: ClusterScope
@@ -30,8 +35,7 @@ export class Machines {
 
   constructor(scope: ClusterScope, hosts: readonly string[]) {
     this.#scope = scope
-    const ask = (host: string) =>
-      attempt(() => readOutput(scope.context.host(host), 'The boot ID', machineScript, []))
+    const ask = (host: string) => attempt(() => readMachineId(scope.context.host(host)))
     this.#asked = new Map([...new Set(hosts)].map((host) => [host, ask(host)]))
     // A question that nobody waits for may reject when the step ends.
     void Promise.allSettled(this.#asked.values())

@@ -66,7 +66,7 @@ async function inOwnFile({ remote: host, layout }: EtcdHost): Promise<LastStart 
  * Returns the failure of the last etcd-start-members run on a host, unless etcd has run since. Without this check, a
  * start that fails without logging an error would be recommended again and again.
  */
-async function failedStart({ remote: host, layout }: EtcdHost): Promise<LastStart | undefined> {
+export async function failedStart({ remote: host, layout }: EtcdHost): Promise<LastStart | undefined> {
   const step = `members[${host.name}]/start`.replace(/[^A-Za-z0-9._-]/g, '_')
   const argv = ['sh', '-c', failedScript, 'failed', jobsDirectory(host), step, logOf(layout)]
   const { code, stdout } = await host.exec({ reads: true, argv, privileged: true, prints: 'data' })

@@ -59,11 +59,10 @@ async function testFrom(
   const names = tested.filter(({ state, address }) => state === 'closed' && isIP(address) === 0)
   const argv = ['sh', '-c', unresolvedScript, 'names', ...names.map(({ address }) => address)]
   const unresolved = names.length === 0 ? [] : (await host.exec({ reads: true, argv })).stdout.split('\n')
-  const words = suspects
-    .filter((one) => states[targets.indexOf(one)] === 'open')
-    .flatMap(({ address, port }) => [address, String(port)])
-  const large = { reads: true, argv: ['sh', '-c', largeScript, 'large', ...words] } as const
-  const stalled = words.length === 0 ? [] : (await host.exec(large)).stdout.split('\n')
+  const stalled = await findStalledPorts(
+    host,
+    suspects.filter((one) => states[targets.indexOf(one)] === 'open'),
+  )
   return [...new Set(targets.map(({ to }) => to))].flatMap((to) => {
     const urls = tested.filter((each) => each.to === to)
     const best = urls.find(({ state }) => state === 'open') ?? urls[0]
@@ -78,6 +77,13 @@ async function testFrom(
       ...(stalled.includes(`${address} ${port}`) && { dropsLarge: true as const }),
     }
   })
+}
+
+/** Returns the ports that do not answer a large request, as `ADDRESS PORT`. */
+export async function findStalledPorts(host: RemoteHost, ports: readonly Port[]): Promise<readonly string[]> {
+  const words = ports.flatMap(({ address, port }) => [address, String(port)])
+  const large = { reads: true, argv: ['sh', '-c', largeScript, 'large', ...words] } as const
+  return words.length === 0 ? [] : (await host.exec(large)).stdout.split('\n')
 }
 
 const largeScript = shellScript('etcd/diagnosis/observe/large-packets.sh')

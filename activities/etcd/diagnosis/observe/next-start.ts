@@ -119,7 +119,7 @@ async function presentCauses(
 const directoriesOf = (layout: EtcdLayout): readonly string[] =>
   [layout.dataDir, externalWalDir(layout)].filter((path) => path !== undefined)
 
-async function diskObstacles({ remote: host, layout }: EtcdHost): Promise<readonly Obstacle[]> {
+export async function diskObstacles({ remote: host, layout }: EtcdHost): Promise<readonly Obstacle[]> {
   const { stdout } = await askScript(host, diskScript, directoriesOf(layout))
   return [...stdout.matchAll(/^(read-only|inodes) (.*)$/gm)].map(([, what, path]) => {
     const where = `${path} on ${host.name}`

@@ -20,7 +20,7 @@ import {
   startPreconditions,
 } from './preconditions.ts'
 import { startedOrRunning, startEtcd } from './start.ts'
-import { checkServing, stopCommand } from './stopping.ts'
+import { checkServing, stopEtcd } from './stopping.ts'
 import { messageOf } from '../../../../dsl/util/text.ts'
 import { type EtcdHost, etcdHost, type OnHost } from '../../access/host/etcd-host.ts'
 import { combinedFailure } from '../../access/host/combined-failure.ts'
@@ -121,7 +121,7 @@ export async function stopMember(asked: Stop, context: ActionContext): Promise<v
     memberId !== undefined && guardsStop(asked, context)
       ? await readLeavingMember(target, memberId)
       : undefined
-  await target.remote.job(jobKey(context), { argv: stopCommand(target, serving) }, { signal: context.signal })
+  await stopEtcd(target, serving)
   const [running, noQuorum] = await Promise.all([
     whyRunning(target),
     leaving && checkRemainingQuorum(target, leaving),
@@ -276,7 +276,7 @@ async function whyRunning({ remote, layout }: EtcdHost): Promise<string> {
   return whyNotStopped(await readServiceFacts(remote, layout))
 }
 
-async function switchService({ remote, layout, context }: EtcdHost, to: 'enable' | 'disable') {
+export async function switchService({ remote, layout, context }: EtcdHost, to: 'enable' | 'disable') {
   const argv = fencing(remote, layout, to, context.run.id)
   await remote.job(jobKey(context), { argv }, { signal: context.signal })
   return { enabled: to === 'enable' }

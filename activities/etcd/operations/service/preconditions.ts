@@ -164,7 +164,7 @@ export const comesBack: Precondition<Stop> = {
   },
 }
 
-async function runsInItsUnit({ remote: host, layout }: EtcdHost): Promise<Answer> {
+export async function runsInItsUnit({ remote: host, layout }: EtcdHost): Promise<Answer> {
   const unit = systemdUnitOf(layout.service)
   if (unit === undefined) return yes
   const pid = (await readStartSources(host, layout)).running?.outsideUnit

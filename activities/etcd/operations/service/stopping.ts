@@ -4,6 +4,7 @@ import type { Identity } from '../../access/host/wal-head.ts'
 import { ifAnswered } from '../../access/client/errors.ts'
 import { serviceManager } from '../../access/managers/manager.ts'
 import { shellScript } from '../../../common/shell-script.ts'
+import { jobKey } from '../../../engine/action/job-key.ts'
 import type { EtcdHost } from '../../access/host/etcd-host.ts'
 
 export interface Serving {
@@ -25,6 +26,11 @@ export async function checkServing({ name, remote, layout, cluster, context }: E
   const memberId = isLeaderless ? undefined : status?.memberId
   const identity = inPlace?.identity
   return { memberId, isLeaderless, identity: identity?.memberId === memberId ? identity : undefined }
+}
+
+export async function stopEtcd(target: EtcdHost, serving: Serving): Promise<void> {
+  const { remote, context } = target
+  await remote.job(jobKey(context), { argv: stopCommand(target, serving) }, { signal: context.signal })
 }
 
 /** Returns the command that stops etcd and, if `identity` is known, records where its WAL ends. */

@@ -27,7 +27,7 @@ export async function checkMembers(context: ActionContext, cluster: string, want
  * Checks whether a host can be switched to a version. If the version is staged, also checks that its binary accepts the
  * host's settings. `refused` lists the blockers; `ignored` lists settings that were renamed or removed.
  */
-async function checkSettings(host: EtcdHost, version: string) {
+export async function checkSettings(host: EtcdHost, version: string) {
   const { name, remote, layout } = host
   const directory = versionDirectory(host, version)
   const staged = (await readEtcdProgram(remote, directory))?.version === version

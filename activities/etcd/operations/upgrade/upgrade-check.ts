@@ -118,7 +118,7 @@ export function byTurn(a: MemberView, b: MemberView): number {
 }
 
 /** Checks for data that would prevent the next minor version from starting. */
-async function checkData(
+export async function checkData(
   host: EtcdHost,
   { name, version: runs, settings }: Awaited<ReturnType<typeof checkMembers>>['members'][number],
   version: string,

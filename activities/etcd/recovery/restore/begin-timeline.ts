@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { ActionError } from '../../../common/failure.ts'
 import { waitForAll } from '../../../common/on-every-host.ts'
-import { defineAction } from '../../../engine/action/action.ts'
+import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { ownDirectory } from '../../backup/snapshots/destinations.ts'
 import {
@@ -55,13 +55,6 @@ export const timelineBegin = defineAction({
     branch: { replaces: 'c1a5', parent: 'c1a5', revision: 1200 },
   },
   run: async ({ cluster, hosts, branch, givenUp }, context) => {
-    const write = async (name: string, timeline: TimelineRecord): Promise<string> => {
-      const host = context.host(name)
-      const words = [ownDirectory(host), timelineFile(timeline), plainName(name)]
-      const argv = ['sh', '-c', writeScript, 'timeline', ...words]
-      const stdin = JSON.stringify(timeline)
-      return (await host.job(jobKey(context), { argv, stdin }, { signal: context.signal })).stdout
-    }
     const [first = '', ...others] = hosts
     const { remote, layout, cluster: entry } = etcdHost({ cluster, host: first }, context)
     const clusterId = entry.managed
@@ -85,12 +78,20 @@ export const timelineBegin = defineAction({
       run,
       ...(givenUp && { givenUp }),
     } as const
-    // A retry gets back the timeline that the first attempt wrote.
-    const timeline = timelineRecord.parse(JSON.parse(await write(first, made)))
-    await waitForAll(others.map((name) => write(name, timeline)))
+    const timeline = await writeTimeline(context, first, made)
+    await waitForAll(others.map((name) => writeTimeline(context, name, timeline)))
     return { timeline: timeline.id, beganAt: new Date(timeline.beganMs).toISOString() }
   },
 })
+
+/** Returns the timeline that is on the host. For a retry, that is the one that the first attempt wrote. */
+export async function writeTimeline(context: ActionContext, name: string, timeline: TimelineRecord) {
+  const host = context.host(name)
+  const words = [ownDirectory(host), timelineFile(timeline), plainName(name)]
+  const command = { argv: ['sh', '-c', writeScript, 'timeline', ...words], stdin: JSON.stringify(timeline) }
+  const { stdout } = await host.job(jobKey(context), command, { signal: context.signal })
+  return timelineRecord.parse(JSON.parse(stdout))
+}
 
 /** Writes stdin to a file and prints the file. Arguments: directory, file name, host. Hosts can share the directory. */
 const writeScript = String.raw`${durableFunctions}

@@ -64,6 +64,9 @@ const snapshotDecryptable: Precondition<Pick<Input, 'cluster' | 'path'>> = {
       : yes,
 }
 
+export const hasBegunReceiving = (host: RemoteHost, context: ActionContext): Promise<boolean> =>
+  succeeds(host, 'test', '-d', receivedDirectory(host, context))
+
 const roomForSnapshot: Precondition<Omit<Input, 'addHash'>> = {
   name: 'room-for-snapshot',
   requires: 'The snapshot exists, and the work directory of each host has enough free space for a copy.',
@@ -74,8 +77,7 @@ const roomForSnapshot: Precondition<Omit<Input, 'addHash'>> = {
     if ('is' in found) return found
     const answers = [...new Set(passesWorker(from, found) ? to : [from, ...to])].map(async (name) => {
       const host = context.host(name)
-      const hasBegun = await succeeds(host, 'test', '-d', receivedDirectory(host, context))
-      return hasBegun ? yes : hasRoom(host, [snapshotNeed(host, found.bytes)])
+      return (await hasBegunReceiving(host, context)) ? yes : hasRoom(host, [snapshotNeed(host, found.bytes)])
     })
     return allOf(await Promise.all(answers))
   },
@@ -207,7 +209,7 @@ async function sendToFirst(
   return { first, isBare }
 }
 
-async function copyOnSource(context: ActionContext, { host, path, file }: Distribution) {
+export async function copyOnSource(context: ActionContext, { host, path, file }: Distribution) {
   const first = context.host(host)
   const argv = ['sh', '-c', copyHere, 'copy', path, receivedDirectory(first, context), file]
   await first.job(jobKey(context, 'here'), { argv }, { signal: context.signal })
@@ -300,7 +302,7 @@ export const snapshotDiscard = defineAction({
   },
 })
 
-async function discard(
+export async function discard(
   host: RemoteHost,
   context: ActionContext,
   layout?: EtcdLayout,

@@ -71,17 +71,13 @@ export const snapshotVerify = defineAction({
   timeoutMs: 30 * 60_000,
   run: async ({ cluster: name, host: hostName, path, sha256, others }, context) => {
     const host = etcdHost({ cluster: name, host: hostName }, context)
-    const [{ etcdVersion, cannotBump }, { code, stdout, stderr }] = await Promise.all([
+    const [{ etcdVersion, cannotBump }, read] = await Promise.all([
       readTools(host),
-      readOnce(host, path, sha256),
+      readSnapshot(host, path, sha256),
     ])
     const where = `${path} on ${hostName}`
-    if (code !== 0 && code !== 85) throw new ActionError(`${where} could not be read: ${stderr.trim()}`)
-    if (code === 85) return blankOf(verified, { etcdVersion, why: `${where}: ${stderr.trim()}.` })
-    const lines = stdout.split('\n').filter(Boolean)
-    const facts = snapshotFacts(lines, hostName)
-    const storageVersion = facts.storageVersion || lineOf(lines, 'data')
-    const members = lines.flatMap((line) => (line.startsWith('member ') ? [line.slice(7)] : []))
+    if ('damage' in read) return blankOf(verified, { etcdVersion, why: `${where}: ${read.damage}.` })
+    const { storageVersion, members } = read
     const elsewhere = await Promise.all(
       others.map(async (other) => {
         const tools = await readTools(etcdHost({ cluster: name, host: other }, context))
@@ -94,14 +90,12 @@ export const snapshotVerify = defineAction({
     const [fits, own] = [tooOld === '', foreign === '']
     const why = tooOld || foreign
     return {
-      ...facts,
+      ...read,
       ok: fits && own,
       why,
       whole: true,
       fits,
       own,
-      members,
-      storageVersion,
       etcdVersion,
       cannotBump: [...new Set([...cannotBump, ...elsewhere.flatMap((one) => one.cannotBump)])],
     }
@@ -131,6 +125,23 @@ async function readTools(host: EtcdHost) {
 const helpScript = `if [ -x "$1/etcdutl" ]; then tool=etcdutl; else tool=etcdctl; fi
 [ -x "$1/$tool" ] || exit 0
 ETCDCTL_API=3 "$1/$tool" snapshot restore --help 2>&1`
+
+type SnapshotFacts = ReturnType<typeof snapshotFacts> & { readonly members: string[] }
+
+/** Returns the facts about a snapshot file, or the evidence that it is damaged. */
+export async function readSnapshot(
+  host: EtcdHost,
+  path: string,
+  sha256: string,
+): Promise<SnapshotFacts | { readonly damage: string }> {
+  const { code, stdout, stderr } = await readOnce(host, path, sha256)
+  if (code === 85) return { damage: stderr.trim() }
+  if (code !== 0) throw new ActionError(`${path} on ${host.name} could not be read: ${stderr.trim()}`)
+  const lines = stdout.split('\n').filter(Boolean)
+  const facts = snapshotFacts(lines, host.name)
+  const members = lines.flatMap((line) => (line.startsWith('member ') ? [line.slice(7)] : []))
+  return { ...facts, members, storageVersion: facts.storageVersion || lineOf(lines, 'data') }
+}
 
 /** The output of the last successful verification on each host. */
 const lastRead = new Map<string, { readonly key: string; readonly exited: Exited }>()

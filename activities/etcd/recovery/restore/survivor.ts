@@ -91,7 +91,7 @@ export const survivorTry = defineAction({
  * Returns undefined if a lease expired before the snapshot was taken. A longer election timeout delays etcd's start,
  * but extends every lease by as much. Source: etcd 3.4 to 3.7, `Promote` in lease/lessor.go.
  */
-async function tryCopy(place: EtcdHost, electionMs: number) {
+export async function tryCopy(place: EtcdHost, electionMs: number) {
   const { name: on, remote: host, layout, cluster, context } = place
   const { name, data, log } = await stoppedMember(place)
   const copy = await findScratch(host, layout, 'try', context.run)
