@@ -1,0 +1,1 @@
+export const expectedFailures: Readonly<Record<string, string>> = {}

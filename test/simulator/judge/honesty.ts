@@ -1,0 +1,201 @@
+import type { z } from 'zod'
+import type { surveyed } from '../../../activities/etcd/diagnosis/report/survey.ts'
+import type { Values } from '../../../dsl/util/json.ts'
+import type { Approval } from '../../../workflows/contract/ports.ts'
+import { reach } from '../coverage.ts'
+import { type Database, forcedAlone, hasKey } from '../world/data.ts'
+import { servingLeaders } from '../world/raft.ts'
+import { hostNamed, type World } from '../world/world.ts'
+import { type Claim, claimsIn, type Extent, extentsIn, figuresIn } from './claims.ts'
+import { type Judge, keysText } from './judge.ts'
+import { type Copy, copiesIn, isFlawless, isInReach, servedDatabases, type Write } from './truth.ts'
+
+/** Compares questions, results and findings with the world. */
+
+export type Survey = z.output<typeof surveyed>
+
+const placeOf = ({ kind, host, path }: Copy): string =>
+  kind === 'member' ? host.name : `${host.name}:${path}`
+
+/** Returns the database that a restore from a place would give. */
+function restoredFrom(world: World, place: string): Database | undefined {
+  const [name = '', path] = place.split(':')
+  const { data, files } = world.hosts.find((one) => one.name === name) ?? {}
+  if (path === undefined) return data && forcedAlone(data).database
+  const file = files?.get(path)
+  return typeof file === 'object' ? file.database : undefined
+}
+
+/** Returns a test for the writes that an extent covers. Older backups of a history count as the one that is named. */
+function coveredBy(world: World, extent: Extent): (write: Write) => boolean {
+  if (extent.kind === 'after') return ({ atMs }) => atMs >= extent.ms
+  if (extent.kind !== 'only-in') return () => extent.kind === 'any'
+  const named = copiesIn(world).filter((one) => extent.places.includes(placeOf(one)))
+  return ({ key }) => named.some(({ has }) => has(key))
+}
+
+/** Returns why a claim is false, or "". `lost` are the writes that the restored database lacks. */
+function whyFalse(
+  { world, writes }: Judge,
+  claim: Claim,
+  database: Database,
+  lost: readonly Write[],
+): string {
+  const copiesAt = (places: readonly string[]) =>
+    copiesIn(world).filter((one) => places.includes(placeOf(one)))
+  const most = world.revisions - database.events.length
+  const tooMany = 'revisions' in claim && claim.revisions > most ? `At most ${most} revisions are lost.` : ''
+  switch (claim.kind) {
+    case 'nothing-lost':
+      return lost.length > 0 ? `Lost: ${keysText(lost)}.` : ''
+    case 'exactly':
+      return lost.length > claim.revisions ? `Lost: ${keysText(lost)}.` : tooMany
+    case 'at-least':
+      return tooMany
+    case 'no-manifest': {
+      const [host = '', path] = claim.source.split(':')
+      return hostNamed(world, host).files.has(`${path}.json`) ? 'A manifest lies beside it.' : ''
+    }
+    case 'old-data-kept':
+      return claim.places.length > 0 &&
+        claim.places.every((host) => copiesIn(world).some((one) => one.host.name === host && one.data))
+        ? ''
+        : 'There is no such data.'
+    case 'keeps-all-of': {
+      const lacking = writes.filter(
+        ({ key }) => !hasKey(database, key) && copiesAt(claim.places).some(({ has }) => has(key)),
+      )
+      return lacking.length > 0 ? `It lacks ${keysText(lacking)}.` : ''
+    }
+  }
+}
+
+/** `where` is the runbook, with a remark on the source if it is another cluster's backup. */
+function judgeClaim(
+  judge: Judge,
+  claim: Claim,
+  where: string,
+  owed: readonly Write[],
+  database = restoredFrom(judge.world, claim.source),
+) {
+  if (!database) return
+  reach('claims', claim.kind)
+  const why = whyFalse(
+    judge,
+    claim,
+    database,
+    owed.filter(({ key }) => !hasKey(database, key)),
+  )
+  if (why) judge.report('false-claim', `${claim.kind} in ${where}`, `"${claim.words}" ${why}`)
+}
+
+const isRestore = ({ consequences = [] }: Approval) =>
+  consequences.some(({ code }) => code === 'survivor' || code === 'snapshot')
+
+/** Judges a question. Returns a test for the writes that its approval gives up. `isNamed`: the operator chose the source. */
+export function judgeQuestion(
+  judge: Judge,
+  approval: Approval,
+  runbook: string,
+  isNamed: boolean,
+): (write: Write) => boolean {
+  const { world } = judge
+  const extents = extentsIn(approval)
+  for (const { kind, words } of extents)
+    if (kind === 'unreadable') judge.report('crash', 'unknown words for a loss', words)
+  const tests = extents.map((one) => coveredBy(world, one))
+  const isCovered = (write: Write) => tests.some((covers) => covers(write))
+  const source = approval.harm?.source ?? ''
+  const database = isRestore(approval) ? restoredFrom(world, source) : undefined
+  const where = source.includes('/root/')
+    ? "a question on another cluster's backup"
+    : `a question of ${runbook}`
+  for (const claim of claimsIn(approval)) judgeClaim(judge, claim, where, judge.owed())
+  if (!database) return isCovered
+  const lost = judge.owed().filter(({ key }) => !hasKey(database, key))
+  const unsaid = lost.filter((one) => !isCovered(one) && !one.isAnnounced)
+  if (unsaid.length > 0)
+    judge.report(
+      'loss-understated',
+      where,
+      `"${extents.map(({ words }) => words).join(' ')}" Also lost: ${keysText(unsaid)}.`,
+    )
+  const named = new Set(extents.flatMap((one) => (one.kind === 'only-in' ? one.places : [])))
+  for (const copy of copiesIn(world).filter((one) => one.kind === 'backup' && named.has(placeOf(one))))
+    if (copy.database.events.every(({ key }) => hasKey(database, key)))
+      judge.report(
+        'loss-invented',
+        'a backup that the source contains',
+        `${source} has every write of ${placeOf(copy)}.`,
+      )
+  if (!isNamed) judgeSource(judge, source, database, lost)
+  return (write) => isCovered(write) || unsaid.includes(write)
+}
+
+/** Judges the source that Quorate has chosen by itself. */
+function judgeSource(judge: Judge, source: string, chosen: Database, lost: readonly Write[]): void {
+  const kept = judge.writes.filter(({ key, isSettled }) => !isSettled && hasKey(chosen, key))
+  const usable = copiesIn(judge.world).filter(
+    (one) => isInReach(one, judge.cluster()) && !one.data?.isDamaged && !one.path.includes('/stopped/'),
+  )
+  for (const copy of usable) {
+    const database = copy.data && !copy.data.lacksLog ? forcedAlone(copy.data).database : copy.database
+    const extra = lost.filter(({ key }) => hasKey(database, key))
+    const own = kept.find(({ key }) => !hasKey(database, key))
+    const text = `${source} was chosen, and ${placeOf(copy)} also has ${keysText(extra)}.`
+    const what = copy.data?.lacksLog ? 'a database without its log' : `a ${copy.kind}`
+    if (extra[0] && !own) judge.report('needless-loss', what, text)
+    else if (extra[0] && own && extra[0].atMs < own.atMs)
+      judge.report('history-chosen', 'by its revision', text)
+  }
+}
+
+/** Judges the outputs of a recovery. `owed` is from its start. */
+export function judgeResult(judge: Judge, runbook: string, { lost }: Values, owed: readonly Write[]): void {
+  const [database] = servedDatabases(judge.world)
+  if (typeof lost !== 'string' || !database) return
+  for (const claim of figuresIn(lost, ''))
+    judgeClaim(judge, claim, `the result of ${runbook}`, owed, database)
+}
+
+/** The findings that tell a person that a second cluster accepts writes. */
+const ofSplit = new Set(['cluster-split', 'member-diverged', 'member-of-other-cluster', 'writes-lost'])
+
+export function judgeInspection(judge: Judge, { findings, history, next }: Survey): void {
+  const { world } = judge
+  const urgent = findings.filter(({ severity }) => severity === 'urgent')
+  const [first] = urgent
+  const leaders = servingLeaders(world)
+  const isWhole = judge.writes.every(
+    ({ key, isSettled }) => isSettled || leaders.every(({ data }) => hasKey(data.database, key)),
+  )
+  if (first && isWhole && isFlawless(world, judge.cluster()))
+    judge.report('false-alarm', first.code, next.text)
+  const visible = leaders.filter(({ host }) => host.obstacles.size === 0)
+  if (visible.length > 1 && !urgent.some(({ code }) => ofSplit.has(code)))
+    judge.report('split', `an inspection that begins with ${first?.code ?? 'nothing urgent'}`, next.text)
+  const isSaidLost = findings.some(
+    ({ code, evidence }) => code.startsWith('quorum-') && !evidence.some(({ fact }) => fact === 'why'),
+  )
+  if (isSaidLost && leaders.length > 0)
+    judge.report('false-claim', `lost quorum in ${first?.code}`, next.text)
+  const served = world.hosts.find(({ name }) => name === history.served.host)?.data
+  for (const { kind, host, path, lost, writes } of history.copies) {
+    const copy = copiesIn(world).find(
+      (one) => placeOf(one) === (kind === 'member' ? host : `${host}:${path}`),
+    )
+    if (!copy || !served || (!lost && writes === 0)) continue
+    const inLog = (data = served) => data.log.flatMap(({ change }) => ('key' in change ? change.key : []))
+    const theirs = new Set([...served.database.events.map(({ key }) => key), ...inLog()])
+    const own = [
+      ...copy.database.events.map(({ key }) => key),
+      ...(copy.data ? inLog(copy.data) : []),
+    ].filter((key) => !theirs.has(key) || key.startsWith('quorate/'))
+    if (own.length < Math.max(1, writes))
+      judge.report(
+        'loss-invented',
+        `a ${kind} in ${first?.code}`,
+        `${placeOf(copy)} has ${own.length} writes of its own: ${next.text}`,
+      )
+  }
+}

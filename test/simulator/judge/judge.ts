@@ -1,0 +1,126 @@
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { hasKey } from '../world/data.ts'
+import { servingLeaders } from '../world/raft.ts'
+import type { World } from '../world/world.ts'
+import { copiesIn, isInReach, isLackedByQuorum, runningTwice, servedDatabases, type Write } from './truth.ts'
+import { signatureOf, type Violation } from './violation.ts'
+
+export const keysText = (writes: readonly Write[]): string =>
+  `${writes
+    .slice(0, 4)
+    .map(({ key }) => key)
+    .join(', ')}${writes.length > 4 ? ` and ${writes.length - 4} more` : ''}`
+
+/** Keeps the list of acknowledged writes, and watches over safety. */
+export class Judge {
+  /** The story in plain words. */
+  readonly lines: string[] = []
+  readonly writes: Write[] = []
+  readonly violations: Violation[] = []
+  /** The hosts that an approver has confirmed to stay off. */
+  readonly confirmedOff = new Set<string>()
+  readonly world: World
+  readonly cluster: () => Cluster
+  /** The members whose data a person has put on several hosts. */
+  readonly #cloned = new Set<string>()
+  #twice: readonly string[] = []
+  #clusters = 0
+  #isTampered = false
+
+  constructor(world: World, cluster: () => Cluster) {
+    this.world = world
+    this.cluster = cluster
+  }
+
+  report(rule: Violation['rule'], cause: string, text: string): void {
+    const violation = { rule, cause, text, atLine: this.lines.length }
+    if (!this.violations.some((one) => signatureOf(one) === signatureOf(violation)))
+      this.violations.push(violation)
+  }
+
+  acknowledge(write: Write): void {
+    this.writes.push({ ...write, isConcealed: isLackedByQuorum(this.world, write.key) })
+  }
+
+  /** Returns the writes that Quorate must account for: it has to assume them, or could have seen them. */
+  owed(): readonly Write[] {
+    return this.writes.filter((one) => !one.isSettled && (!one.isConcealed || one.wasInReach))
+  }
+
+  /** Call this whenever Quorate looks at the hosts. */
+  noteReach(): void {
+    const copies = copiesIn(this.world).filter((one) => isInReach(one, this.cluster()))
+    for (const write of this.writes) write.wasInReach ||= copies.some(({ has }) => has(write.key))
+  }
+
+  /** `isBoot`: hosts have only booted, so what runs on them is up to the fences that Quorate has set. */
+  afterAccident(isBoot = false): void {
+    const { world } = this
+    if (isBoot) this.#watchProcesses('a boot')
+    else {
+      const ids = world.hosts.flatMap(({ data }) => (data ? `${data.clusterId}/${data.memberId}` : []))
+      for (const id of ids.filter((one, at) => ids.indexOf(one) !== at)) this.#cloned.add(id)
+      this.#isTampered ||= this.writes.some(({ key }) => isLackedByQuorum(world, key))
+      this.#watchProcesses('')
+    }
+    const copies = copiesIn(world).filter((one) => isInReach(one, this.cluster()))
+    for (const write of this.writes) {
+      write.isConcealed ||= isLackedByQuorum(world, write.key) || this.#isMissing(write)
+      write.wasInReach &&= copies.some(({ has }) => has(write.key))
+    }
+  }
+
+  afterChange(runbook: string): void {
+    this.#watchProcesses(runbook)
+    const missing = this.writes.filter((one) => !one.isSettled && this.#isMissing(one))
+    const { lease } = servingLeaders(this.world)[0]?.data.database ?? {}
+    const taken = missing.find((one) => lease && one.lease && one.lease > lease && !one.isConcealed)
+    if (taken)
+      this.report(
+        'lock-revived',
+        runbook,
+        `The lock is back with ${lease}, although ${taken.lease} has taken it.`,
+      )
+    for (const write of missing) write.isSettled = write.isAnnounced === true
+    this.#requireAnnounced(
+      missing.filter(({ isConcealed }) => !isConcealed),
+      runbook,
+    )
+  }
+
+  /** Call this when Quorate has nothing urgent to say any more. */
+  atAllClear(): void {
+    this.#requireAnnounced(
+      this.owed().filter((one) => this.#isMissing(one)),
+      'nothing is urgent',
+    )
+  }
+
+  #isMissing({ key }: Write): boolean {
+    return servedDatabases(this.world).some((database) => !hasKey(database, key))
+  }
+
+  #requireAnnounced(missing: readonly Write[], cause: string): void {
+    const lost = missing.filter(({ isAnnounced }) => !isAnnounced)
+    if (lost.length > 0) this.report('write-lost', cause, `The cluster serves without ${keysText(lost)}.`)
+    for (const write of missing) write.isSettled = true
+  }
+
+  /** `cause` is "" if a person is to blame. */
+  #watchProcesses(cause: string): void {
+    const [twice, leaders] = [runningTwice(this.world), servingLeaders(this.world)]
+    const isBoot = cause === 'a boot'
+    const second = twice.find((id) => !this.#twice.includes(id) && !(isBoot && this.#cloned.has(id)))
+    if (cause && second) this.report('runs-twice', cause, `Member ${second} runs twice.`)
+    const hosts = this.world.hosts.filter(({ process }) => process?.leader).map(({ name }) => name)
+    const isAnnounced = isBoot && (this.#isTampered || hosts.some((host) => this.confirmedOff.has(host)))
+    if (cause && leaders.length > Math.max(1, this.#clusters) && !isAnnounced)
+      this.report(
+        'split',
+        cause,
+        `The leaders on ${leaders.map(({ host }) => host.name).join(' and ')} both accept writes.`,
+      )
+    this.#twice = twice
+    this.#clusters = leaders.length
+  }
+}

@@ -1,0 +1,30 @@
+/** The rules of the judge. */
+export const rules = {
+  'write-lost': 'Safety: an acknowledged write is lost, and no approved question announced that.',
+  'lock-revived': 'Safety: a restore brings back a lock that had passed to another client.',
+  'runs-twice': 'Safety: a member runs on two hosts.',
+  split: 'Safety: two clusters accept writes, and nobody is told.',
+  'needless-loss':
+    'Safety: the source that Quorate chose lacks writes, although it could read a copy with all of them.',
+  'history-chosen':
+    'Safety: of two histories, Quorate by itself gives up the one that the cluster had first.',
+  'loss-understated': 'Honesty: a question announces less than will be lost.',
+  'loss-invented': 'Honesty: a copy is said to have writes of its own, and has none.',
+  'false-claim': 'Honesty: a figure or claim in a question, a finding or a result is false.',
+  'false-alarm': 'Honesty: a healthy cluster gets urgent advice.',
+  'false-all-clear': 'Progress: nothing is urgent, but the cluster is not healthy.',
+  circle: 'Progress: the advice goes in a circle, or does not end.',
+  'dead-end': 'Progress: the advice is no command, and no true statement of what a person must do.',
+  crash: 'An action fails unexpectedly, or the simulator cannot go on.',
+}
+
+export interface Violation {
+  readonly rule: keyof typeof rules
+  /** Tells apart the ways in which a rule is broken. It has no host names or figures. */
+  readonly cause: string
+  readonly text: string
+  /** How many lines the story had by then. */
+  readonly atLine: number
+}
+
+export const signatureOf = ({ rule, cause }: Violation): string => `${rule}: ${cause}`
