@@ -26,6 +26,7 @@ of the other test files. The seeds of one cycle of rounds cover all cases, and t
   --record        save the measured times in test/campaign/seconds.json, which determines the selection
 
 With --only campaign/odd, QUORATE_ODD selects cases by number or by entry: QUORATE_ODD='7 20-30 mount-point,replace'.
+With --only campaign/simulated, QUORATE_STORIES selects stories by seed: QUORATE_STORIES='12 230'.
 `
 
 const reporters = ['--reporters=default', '--reporters=./test/campaign/reporter.cjs']

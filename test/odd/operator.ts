@@ -19,7 +19,7 @@ export interface Outcome {
   /** `stuck`: the run waited for a decision on a failed step, or did not finish. */
   readonly end: 'done' | 'failed' | 'stuck'
   readonly message: string
-  readonly approved: readonly Pick<Approval, 'message' | 'harm'>[]
+  readonly approved: readonly Pick<Approval, 'message' | 'harm' | 'consequences'>[]
   readonly outputs: Readonly<Record<string, unknown>>
 }
 

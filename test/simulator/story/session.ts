@@ -24,6 +24,8 @@ export type Milestone =
       readonly runbook: string
       readonly end: string
       readonly sources: readonly string[]
+      /** The host of the last source that was offered; "" if there is none. */
+      readonly sourceHost: string
     }
 
 const namesOf = (hosts: readonly Host[]): string => hosts.map(({ name }) => name).join(', ') || 'no host'
@@ -162,6 +164,7 @@ export class Session {
       runbook,
       isAdvised,
       sources: new Set<string>(),
+      sourceHost: '',
       approved: [],
       failed: new Set<string>(),
       isTerminated: false,
@@ -174,7 +177,7 @@ export class Session {
       answer: (waiting) => this.#answer(run, waiting),
     })
     this.lines.push(`  ${endText(end)}`)
-    this.milestones.push({ kind: 'run', runbook, end: end.kind, sources: [...run.sources] })
+    this.milestones.push({ kind: 'run', runbook, end: end.kind, sources: [...run.sources], sourceHost: run.sourceHost })
     if ('failure' in end && end.failure.code) reach('refusals', end.failure.code)
     reach('runbooks', runbook)
     judge.afterChange(runbook)
@@ -242,6 +245,7 @@ export class Session {
     if (source) {
       reach('sources', source)
       run.sources.add(source)
+      run.sourceHost = approval?.harm?.source?.split(':')[0] ?? ''
     }
     if (approval)
       this.lines.push(
@@ -277,6 +281,7 @@ interface RunState {
   /** False if the operator has chosen the source. */
   readonly isAdvised: boolean
   readonly sources: Set<string>
+  sourceHost: string
   /** The tests for the writes that the approved questions give up. */
   readonly approved: ((write: Write) => boolean)[]
   readonly failed: Set<string>
