@@ -1,4 +1,5 @@
 import { yes } from '../../../activities/common/answer.ts'
+import { findUnbindable } from '../../../activities/etcd/access/host/bindable.ts'
 import { measureClockOffset, readDiskUsage } from '../../../activities/etcd/access/host/facts.ts'
 import { readLog } from '../../../activities/etcd/access/managers/last-start.ts'
 import { readOwner } from '../../../activities/etcd/access/managers/owner.ts'
@@ -11,15 +12,16 @@ import { readMachineId } from '../../../activities/etcd/backup/take/second-copy.
 import { canStage, findProgramSource } from '../../../activities/etcd/config/binaries/can-stage.ts'
 import { canSwitch } from '../../../activities/etcd/config/binaries/switch.ts'
 import { checkCertificateFiles } from '../../../activities/etcd/config/files/certificates.ts'
+import { planConfig } from '../../../activities/etcd/config/files/config-plan.ts'
 import { whyLogElsewhere } from '../../../activities/etcd/config/files/log-place.ts'
 import { isOwnAddress } from '../../../activities/etcd/config/files/own-addresses.ts'
+import { configWritable } from '../../../activities/etcd/config/files/preconditions.ts'
 import { readRunningSettings } from '../../../activities/etcd/config/files/running-etcd.ts'
 import { readSettingsToSave } from '../../../activities/etcd/config/files/saved-settings.ts'
 import { readMember } from '../../../activities/etcd/config/files/settings-on-host.ts'
 import { readLeftovers } from '../../../activities/etcd/diagnosis/leftovers/read.ts'
 import { findStalledPorts } from '../../../activities/etcd/diagnosis/observe/network.ts'
 import { diskObstacles } from '../../../activities/etcd/diagnosis/observe/next-start.ts'
-import { findStartObstacles } from '../../../activities/etcd/diagnosis/start/start-obstacles.ts'
 import { checkSettings } from '../../../activities/etcd/operations/upgrade/check.ts'
 import { renewBeforeAdding } from '../../../activities/etcd/operations/upgrade/log-renew.ts'
 import { checkData } from '../../../activities/etcd/operations/upgrade/upgrade-check.ts'
@@ -76,7 +78,13 @@ standIn(readRunningSettings, always(undefined))
 standIn(readMember, always({ found: undefined, running: undefined, differences: [] }))
 standIn(whyLogElsewhere, async () => '')
 standIn(checkCertificateFiles, async () => [])
-standIn(findStartObstacles, async () => ({ certificates: [], configuration: [] }))
+standIn(findUnbindable, always([]))
+standIn(planConfig, async (_cluster, { host: name }) => {
+  logIn({ name })
+  return { format: 'environment', text: '', before: undefined }
+})
+// `findStartObstacles` calls this check itself, not as the precondition of an action.
+Object.assign(configWritable, { check: async () => yes })
 standIn(readSettingsToSave, async ({ name, layout }) => ({
   host: name,
   address: layout.address,

@@ -41,7 +41,12 @@ export function powerOn(host: Host): void {
 /** Starts the process, or records why it exits at once. */
 export function launch(world: World, host: Host): void {
   const opened = openData(world, host)
-  if (typeof opened === 'string') return void (host.lastExit = opened)
+  if (typeof opened === 'string') {
+    // etcd creates its database before it asks its peers, and its log only afterwards. Source: etcd 3.6, `bootstrap` in
+    // etcdserver/bootstrap.go; etcd 3.5, `NewServer` in etcdserver/server.go.
+    if (host.configuration) host.data ??= { ...blankData({ clusterId: '', memberId: '' }), lacksLog: true }
+    return void (host.lastExit = opened)
+  }
   const { data, told = [] } = opened
   commitTo(data, data.commit)
   data.written++
@@ -65,7 +70,7 @@ function openData(world: World, host: Host): { data: Data; told?: readonly Liste
   const told = peer?.data.database.members ?? []
   const own = told.find(({ peerHost }) => peerHost === host.name)
   if (state === 'new' && own?.clientHost) return 'alreadyBootstrapped'
-  if (data) return 'damagedDatabase'
+  if (data && data.database.applied > 0) return 'damagedDatabase'
   if (state === 'new') return { data: foundingData(name, peers, token) }
   if (!peer) return 'noPeers'
   const expected = Object.values(peers).toSorted().join()
