@@ -20,17 +20,23 @@ import { isInShare } from '../support/breadth.ts'
 const { QUORATE_STORIES: selection, QUORATE_ODD_LOG: log } = process.env
 const seeds = selection?.trim().split(/\s+/).map(Number) ?? realSeeds.filter((_, at) => isInShare(at))
 
-/** Throws if the judge fails the story. */
+/** The judge's verdict does not count here: a defect of the product must show in the model as it does on hosts. */
 async function simulate(seed: number) {
   const command = [join(__dirname, '../simulator/run.mjs'), '--seed', String(seed), '--json']
-  const { stdout } = await promisify(execFile)(process.execPath, command)
+  const { stdout } = await promisify(execFile)(process.execPath, command).catch(
+    (error: Error & { code: unknown; stdout: string }) =>
+      error.code === 1 && error.stdout ? error : Promise.reject(error),
+  )
   const [told] = (JSON.parse(stdout) as Outcome).told
   if (!told) throw new Error(`The simulator told no story for seed ${seed}.`)
   return told
 }
 
 /** The story does not determine which of several equal survivors is chosen, so each stands for the others. */
-function comparable({ equalHosts = [], ...real }: RealMilestone, simulated: Milestone | undefined): Milestone {
+function comparable(
+  { equalHosts = [], ...real }: RealMilestone,
+  simulated: Milestone | undefined,
+): Milestone {
   return real.kind === 'run' && simulated?.kind === 'run' && equalHosts.includes(simulated.sourceHost)
     ? { ...real, sourceHost: simulated.sourceHost }
     : real

@@ -115,7 +115,10 @@ async function move(from: Place, { site, spare: to }: RealScene): Promise<void> 
 
 async function damageNewestBackup({ site }: RealScene): Promise<void> {
   const places = thatAreOn(site)
-  const lists = await site.onMembers(`find /backup /var/lib/quorate -name '*-r*.db' 2>/dev/null || true`, places)
+  const lists = await site.onMembers(
+    `find /backup /var/lib/quorate -name '*-r*.db' 2>/dev/null || true`,
+    places,
+  )
   const backups = places.flatMap((place, at) =>
     [...(lists[at] ?? '').matchAll(/^.*-r(\d+)-.*$/gm)].map(([path, revision]) => {
       return { place, path, revision: Number(revision) }
@@ -139,7 +142,11 @@ const inInventory =
   async ({ site: { operator, lab }, members }) => {
     const inventory = operator.inventoryText().replace(`  ${lab.cluster}:`, `  ${cluster}:`)
     const world = { hosts: [], inventory, favorite: 0, serial: 0, revisions: 0 }
-    accidents[name].happen({ world, members: members.map(({ host }) => createHost(host, '')), spare: undefined })
+    accidents[name].happen({
+      world,
+      members: members.map(({ host }) => createHost(host, '')),
+      spare: undefined,
+    })
     writeFileSync(operator.inventory, world.inventory.replace(`  ${cluster}:`, `  ${lab.cluster}:`))
   }
 

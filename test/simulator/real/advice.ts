@@ -18,7 +18,10 @@ export async function followRealAdvice(session: RealSession, rounds: number): Pr
 }
 
 /** Does what the advice asks for the hosts that it names, if they really need it. Returns what was done. */
-async function repairHosts({ site }: RealSession, { next, findings }: Inspection): Promise<string | undefined> {
+async function repairHosts(
+  { site }: RealSession,
+  { next, findings }: Inspection,
+): Promise<string | undefined> {
   const named = site.places.filter(
     ({ host }) => next.text.includes(host) || findings[0]?.code === 'cluster-unreachable',
   )

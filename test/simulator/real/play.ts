@@ -17,7 +17,7 @@ export interface ReallyPlayed {
   readonly keys: Played['keys']
 }
 
-/** No story that the judge passes needs as many. */
+/** Ends advice that goes in a circle. */
 const mostRounds = 8
 
 const minorOf = (version: string) => version.replace(/\.\d+$/, '') as EtcdMinor
@@ -72,7 +72,10 @@ async function prepare(session: RealSession, { backups }: Story): Promise<void> 
   const { site } = session
   site.writeInventory()
   if (backups === 'spare')
-    appendFileSync(site.operator.inventory, `    backup: { host: ${site.spare().host}, directory: /backup }\n`)
+    appendFileSync(
+      site.operator.inventory,
+      `    backup: { host: ${site.spare().host}, directory: /backup }\n`,
+    )
   await Promise.all([installCluster(site), site.operator.startWorker()])
   await electFavorite(site)
   await session.write()

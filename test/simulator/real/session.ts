@@ -63,7 +63,9 @@ export class RealSession {
     const urgent = inspection.findings.filter(({ severity }) => severity === 'urgent')
     const findings = urgent.map(({ code }) => code)
     this.milestones.push({ kind: 'inspection', findings })
-    this.#tell(`Inspection (${findings.join(', ')}): ${inspection.next.text} ${JSON.stringify(outputs['problems'])}`)
+    this.#tell(
+      `Inspection (${findings.join(', ')}): ${inspection.next.text} ${JSON.stringify(outputs['problems'])}`,
+    )
     return inspection
   }
 
@@ -72,7 +74,10 @@ export class RealSession {
     const { site } = this
     const { operator, lab, places } = site
     const confirmed = inputs['acknowledgeUnreachable']?.split(',') ?? []
-    await cutPower(site, places.filter(({ host }) => confirmed.includes(host)))
+    await cutPower(
+      site,
+      places.filter(({ host }) => confirmed.includes(host)),
+    )
     const stored = await readStoredKeys(site)
     const all = { cluster: lab.cluster, ...shortWaitsOf(runbook), ...inputs }
     const { end, message, approved } = await operator.run(runbook, all)

@@ -177,7 +177,13 @@ export class Session {
       answer: (waiting) => this.#answer(run, waiting),
     })
     this.lines.push(`  ${endText(end)}`)
-    this.milestones.push({ kind: 'run', runbook, end: end.kind, sources: [...run.sources], sourceHost: run.sourceHost })
+    this.milestones.push({
+      kind: 'run',
+      runbook,
+      end: end.kind,
+      sources: [...run.sources],
+      sourceHost: run.sourceHost,
+    })
     if ('failure' in end && end.failure.code) reach('refusals', end.failure.code)
     reach('runbooks', runbook)
     judge.afterChange(runbook)
