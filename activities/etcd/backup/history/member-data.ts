@@ -19,17 +19,17 @@ export interface HostData extends CopyEvidence {
   readonly commit?: number | undefined
 }
 
-/** Adds the evidence of a directory's log, if both it and the serving member's log can be read. */
-export async function withLogEvidence(serving: EtcdHost, data: HostData): Promise<HostData> {
-  if (data.wal === '') return data
-  const { context } = serving
-  const read = await attempt(async () =>
-    compareWithServed(
-      serving,
-      committedTo(await readWalSegment(context.host(data.host), data.wal, context.signal), data.commit),
-    ),
-  )
-  return 'value' in read ? { ...data, ...read.value } : data
+/** Adds the evidence of a directory's log, if it and the log of any of the serving members can be read. */
+export async function withLogEvidence(serving: readonly EtcdHost[], data: HostData): Promise<HostData> {
+  const { context } = serving[0] ?? {}
+  if (data.wal === '' || !context) return data
+  const own = await attempt(() => readWalSegment(context.host(data.host), data.wal, context.signal))
+  if ('why' in own) return data
+  for (const host of serving) {
+    const read = await attempt(() => compareWithServed(host, committedTo(own.value, data.commit)))
+    if ('value' in read) return { ...data, ...read.value }
+  }
+  return data
 }
 
 /** True if an operator has accepted the loss of the writes that only this member's data has. */

@@ -5,12 +5,18 @@ import { readWalSegment, type WalSegment } from '../../access/host/wal-end.ts'
 import type { Inspection } from '../../quorum/status/inspection.ts'
 import { compareLogs } from './compare-logs.ts'
 
+/** Returns the hosts of the healthy members, starting with the leader's. */
+export const servingHosts = (
+  { cluster, context }: ClusterScope,
+  { members }: Inspection,
+): readonly EtcdHost[] =>
+  members
+    .filter(({ healthy }) => healthy)
+    .toSorted((a, b) => Number(b.isLeader) - Number(a.isLeader))
+    .map(({ host }) => etcdHost({ cluster, host }, context))
+
 /** Returns the host that represents the served data: the leader if it is healthy, or else a healthy follower. */
-export function servingHost({ cluster, context }: ClusterScope, { members }: Inspection) {
-  const healthy = members.filter((member) => member.healthy)
-  const view = healthy.find(({ isLeader }) => isLeader) ?? healthy[0]
-  return view && etcdHost({ cluster, host: view.host }, context)
-}
+export const servingHost = (scope: ClusterScope, seen: Inspection) => servingHosts(scope, seen)[0]
 
 export const endpointOn = ({ name, cluster, context }: EtcdHost) =>
   context.cluster(cluster.name).endpoint(name)

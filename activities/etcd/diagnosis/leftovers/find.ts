@@ -84,7 +84,10 @@ async function withPlaces<Facts extends LeftoverFacts>(
       isContinued(one, live) && { host, path, wal: holds.log, ...holds.identity }
     placed.push(
       data
-        ? { ...one, place: positionInHistory(await withLogEvidence(serving, data), served, lost.length > 0) }
+        ? {
+            ...one,
+            place: positionInHistory(await withLogEvidence([serving], data), served, lost.length > 0),
+          }
         : one,
     )
   }

@@ -13,7 +13,7 @@ import { expectedBackups, lineageIn } from '../../backup/history/expected.ts'
 import { lostObservation, readLastObservation } from '../../backup/history/last-observation.ts'
 import { findLostBackups, lostAmong } from '../../backup/history/lost-backups.ts'
 import { type HostData, isGivenUp, placeMember, withLogEvidence } from '../../backup/history/member-data.ts'
-import { servingHost } from '../../backup/history/served.ts'
+import { servingHost, servingHosts } from '../../backup/history/served.ts'
 import { type ClusterScope, type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { readWalSegment, type WalSegment } from '../../access/host/wal-end.ts'
 import type { Observation, ObservedHost } from './observation.ts'
@@ -114,7 +114,7 @@ async function whileServing(
   // One at a time, because each comparison holds two segments in memory.
   for (const one of byRevision(hosts))
     if (one.host !== serving.name && !etcd.byName[one.member]?.healthy)
-      suspects.push(await withLogEvidence(serving, dataOn(one)))
+      suspects.push(await withLogEvidence(etcd.split ? [serving] : servingHosts(serving, etcd), dataOn(one)))
   const { served, lost, ...backups } = await findLostBackups(serving, found, () => hash)
   unknown.push(...backups.unknown)
   const { id: timeline = '', fromMs = 0 } = lineageIn(found, served.clusterId).eras[0] ?? {}

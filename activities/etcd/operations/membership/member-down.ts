@@ -17,7 +17,7 @@ import { copyText } from '../../backup/history/copy.ts'
 import { findLostBackups } from '../../backup/history/lost-backups.ts'
 import { isGivenUp, placeMember, withLogEvidence } from '../../backup/history/member-data.ts'
 import { hasOwnWrites } from '../../backup/history/place.ts'
-import { servingHost } from '../../backup/history/served.ts'
+import { servingHost, servingHosts } from '../../backup/history/served.ts'
 import { inspectCurrentMembers, inspectWithData } from '../../quorum/status/as-it-is.ts'
 import { sentences } from '../../../engine/action/finding.ts'
 import { attempt } from '../../../common/failure.ts'
@@ -122,7 +122,7 @@ async function examineHistory(
   const places = backupLocations(cluster, context).filter((one) => one.host !== host || isReachable)
   const [found, data] = await Promise.all([
     findBackups(context, cluster.name, places),
-    withLogEvidence(serving, {
+    withLogEvidence(servingHosts(target, seen), {
       host,
       path: layout.dataDir,
       wal: directory?.log ?? '',
