@@ -8,7 +8,7 @@ import { readConnected } from '../../../activities/etcd/applications/clients/con
 import { readLeased } from '../../../activities/etcd/applications/leases/census.ts'
 import { readHolds } from '../../../activities/etcd/applications/patroni/hold.ts'
 import { forgetLeftovers } from '../../../activities/etcd/backup/snapshots/snapshot.ts'
-import { readMachineId } from '../../../activities/etcd/backup/take/second-copy.ts'
+import { readMachineId } from '../../../activities/etcd/access/host/machine-id.ts'
 import { canStage, findProgramSource } from '../../../activities/etcd/config/binaries/can-stage.ts'
 import { canSwitch } from '../../../activities/etcd/config/binaries/switch.ts'
 import { checkCertificateFiles } from '../../../activities/etcd/config/files/certificates.ts'

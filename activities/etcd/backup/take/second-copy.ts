@@ -7,6 +7,7 @@ import type { Answer } from '../../../common/answer.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { readOutput } from '../../access/host/ask.ts'
+import { bootIdFile, readMachineId } from '../../access/host/machine-id.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { type BackupLocation, defaultLocation, workerLocation } from '../snapshots/destinations.ts'
 import type { CopyTarget } from '../snapshots/store-copies.ts'
@@ -14,18 +15,6 @@ import { type BackedUpSize, hasBackupRoom, type SpaceDemand, type Thinning } fro
 
 /** How long to wait for a host while there are others to choose from. */
 export const patienceMs = 3000
-
-const bootIdFile = '/proc/sys/kernel/random/boot_id'
-
-/**
- * Addresses do not identify a machine, and clones share /etc/machine-id. Containers see the boot ID of their host. The
- * hosts of a process lab stand for separate machines.
- */
-const machineScript = `{ cat ${bootIdFile} 2>/dev/null || uname -n; printenv QUORATE_LAB; } | tr -d '\\n'`
-
-export function readMachineId(host: RemoteHost): Promise<string> {
-  return readOutput(host, 'The boot ID', machineScript, [])
-}
 
 /** Asks some hosts which machine they are, in the background. */
 export class Machines {

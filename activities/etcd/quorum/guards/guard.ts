@@ -19,6 +19,7 @@ import {
   isOwnStray,
   occupantName,
   findOccupant,
+  withOwnerChecked,
   whyForeign,
   whyShared,
 } from './occupant.ts'
@@ -58,7 +59,9 @@ async function guardStop(context: ActionContext, stop: Disruption): Promise<read
     const looked = await inspectWithData(context, name)
     const { seen } = looked
     const former = isLeftOut(cluster, seen, host)
-    const member = former ? undefined : occupantName(seen, host, occupant)
+    const member = former
+      ? undefined
+      : occupantName(seen, host, await withOwnerChecked(target, seen, occupant))
     const what = `${member ?? 'etcd'} on ${host} was not taken out of service`
     const foreign = isOwnStray(cluster, seen, host, occupant)
       ? undefined

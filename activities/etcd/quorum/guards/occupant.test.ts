@@ -9,6 +9,7 @@ import {
   type Occupant,
   whyForeign,
   whyShared,
+  withOwnerChecked,
 } from './occupant.ts'
 import { noAfterSteps } from '../../../../dsl/etcd/layout.ts'
 
@@ -161,4 +162,19 @@ test.each([
   const seen = { members: members.map((one) => ({ ...one, healthy: one.id !== '1' })) }
   const occupant = { stopped: false, data: { ...ours, memberId: '2' }, ...state }
   expect(occupantName(seen as unknown as Parameters<typeof occupantName>[0], 'h1', occupant)).toBe(expected)
+})
+
+test.each([
+  ['another machine', 'boot-2', 'm1'],
+  ['the same machine under another name', 'boot-1', 'm2'],
+  ['a machine that cannot be identified', '', 'm2'],
+])('a running copy of a member that is healthy on %s', async (_what, bootId, expected) => {
+  const remote = (name: string) => {
+    const stdout = name === 'h1' ? 'boot-1' : bootId
+    return { name, exec: async () => ({ code: stdout ? 0 : 1, stdout, stderr: '' }) }
+  }
+  const target = { remote: remote('h1'), context: { host: remote } } as never
+  const seen = { members: members.map((one) => ({ ...one, healthy: one.id !== '1' })) } as never
+  const occupant = await withOwnerChecked(target, seen, { stopped: false, data: { ...ours, memberId: '2' } })
+  expect(occupantName(seen, 'h1', occupant)).toBe(expected)
 })

@@ -1,6 +1,8 @@
 import type { Cluster, Host, Inventory } from '../../../../dsl/inventory/inventory.ts'
 import { readDataDirectories } from '../../access/host/data-directories.ts'
 import type { Identity } from '../../access/host/wal-head.ts'
+import { attempt } from '../../../common/failure.ts'
+import { readMachineId } from '../../access/host/machine-id.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { readServiceState } from '../../access/managers/manager.ts'
 import type { EtcdMember } from '../../access/client/answers.ts'
@@ -43,6 +45,21 @@ export async function findOccupant({ name, remote, layout, cluster, context }: E
     ...((state === 'restarting' || inPlace?.open === 'no') && { isIdle: true }),
     ...defined({ members: membership?.members, data: inPlace?.identity }),
   }
+}
+
+/**
+ * Marks data as idle if the member that owns it is healthy on another machine. A copy of the leader's data runs, but
+ * never gets an answer from its original. Two host names may lead to one machine, so names do not prove that.
+ */
+export async function withOwnerChecked(
+  { remote, context }: EtcdHost,
+  { members }: Pick<Inspection, 'members'>,
+  occupant: Occupant,
+): Promise<Occupant> {
+  const owner = members.find(({ id }) => id === occupant.data?.memberId)
+  if (occupant.isIdle || occupant.answers || !owner?.healthy || owner.host === remote.name) return occupant
+  const ids = await attempt(() => Promise.all([remote, context.host(owner.host)].map(readMachineId)))
+  return 'value' in ids && ids.value[0] !== ids.value[1] ? { ...occupant, isIdle: true } : occupant
 }
 
 /**
