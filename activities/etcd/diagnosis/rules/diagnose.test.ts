@@ -26,6 +26,7 @@ const obstacle = (kind: string, script = '') => ({
   obstacles: [{ kind, breaks: true, text: 'It is so.', script }],
 })
 const stopped = { service: 'stopped' } as const
+const diskless = { ...obstacle('other-data'), unmounted: true } as const
 const leaderless = {
   member: { 'etcd-1': { isLeader: false, healthy: false }, 'etcd-2': down, 'etcd-3': down },
 }
@@ -263,6 +264,18 @@ test.each<[string, Sample, string, string]>([
     twoDown(died('odd', 'stopped', 2)),
     'quorum-needs-repair',
     'person etcd-recover way=start',
+  ],
+  [
+    'one of two stopped members ran without its disk',
+    twoDown(stopped, { host: { h3: { ...stopped, ...diskless } } }),
+    'quorum-needs-repair',
+    'person etcd-recover',
+  ],
+  [
+    'the only data left may be on a disk that is not mounted',
+    twoDown(wiped, { host: { h1: { ...stopped, ...diskless, status: undefined } } }),
+    'quorum-data-unknown',
+    'person',
   ],
   [
     'two disks are not mounted',

@@ -5,8 +5,9 @@ import { setAsideByRestore } from '../observe/moves.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgePeering, renewCertificates } from './peers.ts'
 import { hasExpired, judgeEnded, renewal, troubleOf, whyUnknown } from './member-down.ts'
+import { nextStartFindings } from './hosts.ts'
 import { confirming } from './replacement.ts'
-import { clusterOn, type HostStanding, isUnmounted, classifyHost } from './standing.ts'
+import { clusterOn, type HostStanding, isUnmounted, classifyHost, obstacleOf } from './standing.ts'
 import { copyText, lostCopies } from '../../backup/history/copy.ts'
 import { newerTexts, restoreOver } from './history.ts'
 import { hasOwnWrites } from '../../backup/history/place.ts'
@@ -70,6 +71,10 @@ export function decideRecovery(seen: Observation): RecoveryDecision {
   if (able.length >= quorum) return decideStart(seen, lost)
   const error = unknown.map(whyUnknown).join(' ')
   if (unknown.length > 0) return none(found('quorum-data-unknown', { ...lost, hosts: names(unknown), error }))
+  const diskless = able.filter(isUnmounted)
+  const mount = diskless.map((host) => obstacleOf(host, 'other-data')?.text).join(' ')
+  if (diskless.length > 0)
+    return none(found('quorum-data-unknown', { ...lost, hosts: names(diskless), error: mount }))
   return { way: 'restore', finding: judgeLoss(seen, able, lost) }
 }
 
@@ -124,6 +129,12 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
   const forced = afterRepair(run('etcd-recover', { way: 'start', ...start.inputs }))
   if (broken && running.length + stopped.length < lost.quorum)
     return repair(broken, judgeEnded(seen, broken), forced)
+  // A member that ran without its disk has another history, which would compete with that of the others.
+  const diskless = hostsThat(seen, 'runs', 'repair').find((host) => isUnmounted(host) && host.memberId !== '')
+  if (diskless) {
+    const whileRunning = nextStartFindings(diskless).find(({ evidence }) => evidence['kind'] === 'other-data')
+    return repair(diskless, whileRunning ?? judgeEnded(seen, diskless), afterRepair(start))
+  }
   if (stopped.length === 0) {
     for (const host of running) {
       const cause = judgePeering(seen, host)
