@@ -89,6 +89,7 @@ async function configurationObstacles(
     ...ignored,
     'fence',
     'permission',
+    'log-deleted',
     ...(format === 'unit' || format === 'script' ? ['service', 'program'] : []),
   ])
   const counted = findings.filter(({ kind, severity }) => severity !== 'changes' && !skipped.has(kind))
