@@ -2,6 +2,7 @@
 const { default: Sequencer } = require('@jest/test-sequencer')
 
 const longest = [
+  'test/simulator/',
   'test/procedures/',
   'test/hosts/',
   'test/guide.',

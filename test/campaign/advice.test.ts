@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { followAdvice, followUntilHealthy } from '../support/follow-advice.ts'
@@ -30,14 +30,6 @@ const follower = () => {
   return { name, host, layout: world.lab.host(host).layout }
 }
 const runbooksOf = (steps: readonly NextStep[]) => steps.map(({ runbook, kind }) => runbook || kind)
-
-test('a member that was stopped is started', async () => {
-  await world.lab.run(follower().host, 'etcd-stop')
-  const steps = await followUntilHealthy(world)
-  expect(runbooksOf(steps)).toEqual(['etcd-start-members'])
-  expect(steps[0]?.text).toMatch('etcd was stopped intentionally')
-  await untilSound(world, 3)
-})
 
 async function stopWithDamagedLog(): Promise<string> {
   const { host, layout } = follower()
@@ -75,20 +67,6 @@ test('force-new-cluster that was left in a file is removed', async () => {
   appendFileSync(layout.environment, 'ETCD_FORCE_NEW_CLUSTER=true\n')
   expect(runbooksOf(await followUntilHealthy(world))).toEqual(['shell'])
   expect(readFileSync(layout.environment, 'utf8')).toBe(before)
-})
-
-test('a member that was restored alone, and leads a cluster of its own, is replaced', async () => {
-  const { host, layout } = follower()
-  const snapshot = join(world.directory, 'alone.db')
-  expect((await etcdctl(world, host, ['snapshot', 'save', snapshot])).code).toBe(0)
-  await world.lab.run(host, 'etcd-stop')
-  rmSync(layout.dataDir, { recursive: true })
-  await world.lab.run(host, 'etcdutl', ['snapshot', 'restore', snapshot, '--data-dir', layout.dataDir])
-  await world.lab.run(host, 'etcd-start')
-  const leads = async () => (await etcdctl(world, host, ['put', 'alone', 'yes'])).code === 0
-  await until('it to lead', leads, 30_000)
-  expect(runbooksOf(await followUntilHealthy(world))).toEqual(['etcd-replace-member'])
-  await untilSound(world, 3)
 })
 
 test('after a member was removed by hand, its data is removed, and a third voter is added', async () => {

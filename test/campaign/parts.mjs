@@ -11,7 +11,8 @@ const readTimes = () => JSON.parse(readFileSync(timesFile, 'utf8'))
 export const onOtherNode = 'unit-tests-on-other-node'
 
 /** These files select their cases with `isInShare`. */
-export const isMatrix = (path) => /^test\/campaign\/(odd|simulated|hosts\/power-cuts-\w+)\.test/.test(path)
+export const isMatrix = (path) =>
+  /^test\/campaign\/(odd|simulat(ed|or)|hosts\/power-cuts-\w+)\.test/.test(path)
 
 /** Returns the test files in test/campaign, plus any others that sample, make random choices or check more here. */
 export function campaignParts() {

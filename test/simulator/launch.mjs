@@ -10,6 +10,8 @@ const here = import.meta.dirname
 const root = join(here, '../..')
 const read = (...path) => readFileSync(join(...path), 'utf8')
 
+export const pastDefects = JSON.parse(read(here, 'past-defects.json'))
+
 export const seedsFrom = (first, count) => Array.from({ length: count }, (_, at) => first + at)
 
 /** Seeds per thread. A new thread frees the product's caches, and takes a few seconds to reach full speed. */

@@ -1,9 +1,7 @@
 // `npm run simulate`. See docs/development/simulator.md.
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
-import { seedsFrom, simulate } from './launch.mjs'
+import { pastDefects, seedsFrom, simulate } from './launch.mjs'
 
 const usage = `Usage: npm run simulate -- [OPTION …]
 
@@ -27,11 +25,10 @@ function numberOf(values, name, otherwise, most) {
 }
 
 function patchesOf(name) {
-  const defects = JSON.parse(readFileSync(join(import.meta.dirname, 'past-defects.json'), 'utf8'))
-  const defect = defects.find((one) => one.name === name)
+  const defect = pastDefects.find((one) => one.name === name)
   if (defect) return defect.patches
   throw new Error(
-    `There is no defect "${name}". There are:\n${defects.map((one) => `  ${one.name}`).join('\n')}`,
+    `There is no defect "${name}". There are:\n${pastDefects.map((one) => `  ${one.name}`).join('\n')}`,
   )
 }
 

@@ -40,3 +40,13 @@ export interface Outcome {
   readonly reached: Readonly<Record<string, Readonly<Record<string, number>>>>
   readonly told: readonly (Played & { readonly story: Story })[]
 }
+
+/** Returns the failures that are not expected, each with its story and the command that replays it, or "". */
+export const unexpectedIn = ({ failures }: Outcome): string =>
+  failures
+    .filter(({ expected }) => !expected)
+    .flatMap(({ signature, seeds, lines }) => [
+      `${signature}. Replay: npm run simulate -- --seed ${seeds[0]}`,
+      ...lines,
+    ])
+    .join('\n')

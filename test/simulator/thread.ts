@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { installClock } from './clock.ts'
 import { reached } from './coverage.ts'
-import { expectedFailures } from './expected.ts'
+import { knownDefectOf } from './expected.ts'
 import { signatureOf } from './judge/violation.ts'
 import { startWorker } from './seams/worker.ts'
 import type { Failure, Outcome, Series } from './series.ts'
@@ -17,7 +17,7 @@ function failuresIn({ violations, lines }: Played, seed: number): readonly Failu
   return violations.map((one) => {
     const signature = signatureOf(one)
     const story = [...lines.slice(0, one.atLine), `The judge: ${one.text}`]
-    return { signature, expected: expectedFailures[signature], seeds: [seed], lines: story }
+    return { signature, expected: knownDefectOf(signature)?.says, seeds: [seed], lines: story }
   })
 }
 

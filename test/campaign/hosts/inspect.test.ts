@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { EtcdMinor } from '../../../lab/programs/binaries.ts'
-import { until } from '../../support/until.ts'
+
 import { whileWriting } from '../../support/world.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
@@ -146,32 +146,5 @@ function testFaults(): void {
       await world.lab.heal()
     }
     await untilSound(world, 3)
-  })
-
-  test('after the loss of the quorum, advises to start stopped members, or to run etcd-recover', async () => {
-    await world.lab.stopEtcd('h2')
-    await world.lab.stopEtcd('h3')
-    await until(
-      'the quorum to be lost',
-      async () => (await inspect()).summary.includes('no leader'),
-      60_000,
-      100,
-    )
-    const stopped = await inspect()
-    expect(stopped.summary).toMatch(/^demo: 0 of 3 members healthy, no leader, quorum lost/)
-    expect(stopped.advice).toMatch(
-      /^demo has lost quorum .* is not running on h2, h3, but its data is still in place\. Run etcd-recover to start it/,
-    )
-
-    await world.lab.kill('h2')
-    await world.lab.kill('h3')
-    const lost = await inspect()
-    expect(lost.advice).toMatch(
-      /^Could not determine whether demo has quorum\. .*etcd-recover.* -i acknowledgeUnreachable=h2,h3/,
-    )
-    expect(lost.hosts).toMatch(/^h3 +etcd-3 +NO /m)
-
-    await Promise.all(['h2', 'h3'].map((host) => world.lab.boot(host)))
-    await untilSound(world, 3, 60_000)
   })
 }

@@ -56,11 +56,12 @@ function whyFalse(
       const [host = '', path] = claim.source.split(':')
       return hostNamed(world, host).files.has(`${path}.json`) ? 'A manifest lies beside it.' : ''
     }
-    case 'old-data-kept':
-      return claim.places.length > 0 &&
-        claim.places.every((host) => copiesIn(world).some((one) => one.host.name === host && one.data))
+    case 'old-data-kept': {
+      const hosts = copiesIn(world).flatMap(({ host, data }) => (data ? host.name : []))
+      return hosts.length > 0 && claim.places.every((host) => hosts.includes(host))
         ? ''
         : 'There is no such data.'
+    }
     case 'keeps-all-of': {
       const lacking = writes.filter(
         ({ key }) => !hasKey(database, key) && copiesAt(claim.places).some(({ has }) => has(key)),
@@ -84,7 +85,7 @@ function judgeClaim(
     judge,
     claim,
     database,
-    owed.filter(({ key }) => !hasKey(database, key)),
+    owed.filter(({ key, isAnnounced }) => !isAnnounced && !hasKey(database, key)),
   )
   if (why) judge.report('false-claim', `${claim.kind} in ${where}`, `"${claim.words}" ${why}`)
 }
@@ -169,7 +170,8 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
   const isWhole = judge.writes.every(
     ({ key, isSettled }) => isSettled || leaders.every(({ data }) => hasKey(data.database, key)),
   )
-  if (first && isWhole && isFlawless(world, judge.cluster()))
+  const isUnfinished = first?.code === 'writes-lost' && judge.circumstances.has('after an unfinished restore')
+  if (first && isWhole && !isUnfinished && isFlawless(world, judge.cluster()))
     judge.report('false-alarm', first.code, next.text)
   const visible = leaders.filter(({ host }) => host.obstacles.size === 0)
   if (visible.length > 1 && !urgent.some(({ code }) => ofSplit.has(code)))
@@ -191,7 +193,8 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
       ...copy.database.events.map(({ key }) => key),
       ...(copy.data ? inLog(copy.data) : []),
     ].filter((key) => !theirs.has(key) || key.startsWith('quorate/'))
-    if (own.length < Math.max(1, writes))
+    const isContinued = copy.database.events.every(({ key }, at) => served.database.events[at]?.key === key)
+    if (own.length < writes || (own.length === 0 && isContinued))
       judge.report(
         'loss-invented',
         `a ${kind} in ${first?.code}`,

@@ -2,8 +2,16 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { hasKey } from '../world/data.ts'
 import { servingLeaders } from '../world/raft.ts'
 import type { World } from '../world/world.ts'
-import { copiesIn, isInReach, isLackedByQuorum, runningTwice, servedDatabases, type Write } from './truth.ts'
-import { signatureOf, type Violation } from './violation.ts'
+import {
+  canBeCompared,
+  copiesIn,
+  isInReach,
+  isLackedByQuorum,
+  runningTwice,
+  servedDatabases,
+  type Write,
+} from './truth.ts'
+import { type Circumstance, circumstances, signatureOf, type Violation } from './violation.ts'
 
 export const keysText = (writes: readonly Write[]): string =>
   `${writes
@@ -19,6 +27,7 @@ export class Judge {
   readonly violations: Violation[] = []
   /** The hosts that an approver has confirmed to stay off. */
   readonly confirmedOff = new Set<string>()
+  readonly circumstances = new Set<Circumstance>()
   readonly world: World
   readonly cluster: () => Cluster
   /** The members whose data a person has put on several hosts. */
@@ -33,7 +42,9 @@ export class Judge {
   }
 
   report(rule: Violation['rule'], cause: string, text: string): void {
-    const violation = { rule, cause, text, atLine: this.lines.length }
+    const circumstance =
+      rule === 'crash' ? undefined : circumstances.find((one) => this.circumstances.has(one))
+    const violation = { rule, cause, text, circumstance, atLine: this.lines.length }
     if (!this.violations.some((one) => signatureOf(one) === signatureOf(violation)))
       this.violations.push(violation)
   }
@@ -49,6 +60,7 @@ export class Judge {
 
   /** Call this whenever Quorate looks at the hosts. */
   noteReach(): void {
+    this.#noteCircumstances()
     const copies = copiesIn(this.world).filter((one) => isInReach(one, this.cluster()))
     for (const write of this.writes) write.wasInReach ||= copies.some(({ has }) => has(write.key))
   }
@@ -68,6 +80,19 @@ export class Judge {
       write.isConcealed ||= isLackedByQuorum(world, write.key) || this.#isMissing(write)
       write.wasInReach &&= copies.some(({ has }) => has(write.key))
     }
+    this.#noteCircumstances()
+  }
+
+  #noteCircumstances(): void {
+    const { members, leftOut = [] } = this.cluster()
+    const known = new Set([...Object.values(members), ...leftOut])
+    const { hosts } = this.world
+    if (hosts.some(({ unmounted }) => unmounted)) this.circumstances.add('with a disk that was not mounted')
+    if (hosts.some(({ data }) => data?.lacksLog && data.database.applied > 0))
+      this.circumstances.add('with a deleted log')
+    if (hosts.some(({ name, data }) => data && !known.has(name)))
+      this.circumstances.add('with a member that the inventory does not have')
+    if (this.writes.some(({ isConcealed }) => isConcealed)) this.circumstances.add('among diverged histories')
   }
 
   afterChange(runbook: string): void {
@@ -90,10 +115,19 @@ export class Judge {
 
   /** Call this when Quorate has nothing urgent to say any more. */
   atAllClear(): void {
+    const [leader] = servingLeaders(this.world)
+    const telling = copiesIn(this.world).filter(
+      (one) => isInReach(one, this.cluster()) && leader && canBeCompared(one, leader),
+    )
+    const isProvable = ({ key, isConcealed }: Write) => !isConcealed || telling.some(({ has }) => has(key))
     this.#requireAnnounced(
-      this.owed().filter((one) => this.#isMissing(one)),
+      this.owed().filter((one) => this.#isMissing(one) && (isProvable(one) || !this.#isKept(one))),
       'nothing is urgent',
     )
+  }
+
+  #isKept({ key }: Write): boolean {
+    return copiesIn(this.world).some((one) => isInReach(one, this.cluster()) && one.has(key))
   }
 
   #isMissing({ key }: Write): boolean {

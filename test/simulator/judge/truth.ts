@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type Data, type Database, hasKey, holdsKey, quorumOf, votersOf } from '../world/data.ts'
 import { serves, servingLeaders } from '../world/raft.ts'
-import { answersSsh, type Host, processesOf, type World } from '../world/world.ts'
+import { answersSsh, type Host, type Process, processesOf, type World } from '../world/world.ts'
 
 /** What is true of the world. Nothing here uses the product's logic. */
 
@@ -58,6 +58,23 @@ export const isInReach = ({ kind, host }: Copy, { leftOut = [] }: Cluster): bool
   answersSsh(host) &&
   !leftOut.includes(host.name) &&
   (kind === 'backup' || (kind === 'member' && !host.obstacles.has('data-unreadable')))
+
+/**
+ * False for a backup whose revision the served data has passed, if an upgrade or a compaction has changed etcd's
+ * hashes since. Nothing then tells it from a backup that the data continues.
+ */
+export function canBeCompared(
+  { host, path, database }: Copy,
+  { data: { database: served }, version }: Process,
+): boolean {
+  const file = host.files.get(path)
+  if (typeof file !== 'object' || database.revision > served.revision) return true
+  return (
+    file.version === version &&
+    database.compacted === served.compacted &&
+    database.revision > database.compacted
+  )
+}
 
 /** Raft never lets that happen to an acknowledged write. */
 export function isLackedByQuorum({ hosts }: World, key: string): boolean {

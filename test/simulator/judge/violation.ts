@@ -18,13 +18,26 @@ export const rules = {
   crash: 'An action fails unexpectedly, or the simulator cannot go on.',
 }
 
+/** What has made a story hard. The first one that applies is part of a signature, so that an expected failure hides less. */
+export const circumstances = [
+  'with a disk that was not mounted',
+  'with a deleted log',
+  'with a member that the inventory does not have',
+  'among diverged histories',
+  'after an unfinished restore',
+] as const
+
+export type Circumstance = (typeof circumstances)[number]
+
 export interface Violation {
   readonly rule: keyof typeof rules
   /** Tells apart the ways in which a rule is broken. It has no host names or figures. */
   readonly cause: string
+  readonly circumstance: Circumstance | undefined
   readonly text: string
   /** How many lines the story had by then. */
   readonly atLine: number
 }
 
-export const signatureOf = ({ rule, cause }: Violation): string => `${rule}: ${cause}`
+export const signatureOf = ({ rule, cause, circumstance }: Violation): string =>
+  `${rule}: ${cause}${circumstance ? `, ${circumstance}` : ''}`

@@ -1,13 +1,12 @@
 import type { Survey } from '../judge/honesty.ts'
-import { copiesIn, whyUnhealthy } from '../judge/truth.ts'
-import { powerOn, stopService } from '../world/service.ts'
+import { whyUnhealthy } from '../judge/truth.ts'
 import type { World } from '../world/world.ts'
-import { manualWork } from './manual-work.ts'
+import { doManualWork, endFaults } from './manual-work.ts'
 import type { Session } from './session.ts'
 
 /** An operator who does what etcd-inspect says. */
 
-const mostRounds = 14
+const mostRounds = 16
 
 /** Describes everything that a remedy can change. */
 const stateOf = ({ hosts, inventory }: World): string =>
@@ -19,76 +18,47 @@ const stateOf = ({ hosts, inventory }: World): string =>
     ]),
   ])
 
-/** Follows one piece of advice. Returns false if there is nothing more to do. */
-export async function followOnce(session: Session, survey: Survey, isJudged: boolean): Promise<boolean> {
+/** Follows one piece of advice. `ended`: the cluster is healthy, or the advice says truly that nothing can be done. */
+export async function followOnce(session: Session, survey: Survey): Promise<'followed' | 'ended' | 'stuck'> {
   const { judge, world } = session
-  const { next, findings } = survey
+  const { next } = survey
   if (next.kind === 'none') {
     const why = whyUnhealthy(world)
     if (why !== '') judge.report('false-all-clear', why.replace(/\bh\d\b/g, 'a host'), `In truth, ${why}.`)
     judge.atAllClear()
-    return false
+    return 'ended'
   }
-  const code = findings[0]?.code ?? ''
-  if (next.kind === 'person' && removeObstacles(session, survey)) return true
-  const work = next.kind === 'person' && manualWork[code]?.(session, survey)
-  if (work) return work === 'done'
-  if (next.command !== '') return Boolean(await session.run(next.runbook, next.inputs))
-  const isHopeless = !copiesIn(world).some(
-    ({ data, kind }) => kind === 'backup' || (kind === 'member' && !data?.isDamaged && !data?.lacksLog),
-  )
-  if (isJudged && !(code === 'quorum-data-lost' && isHopeless)) judge.report('dead-end', code, next.text)
-  return false
+  const work = next.kind === 'person' && doManualWork(session, survey)
+  if (work) return work
+  if (next.command === '') return 'stuck'
+  await session.run(next.runbook, next.inputs)
+  return 'followed'
 }
 
-/** Does what the advice asks for the hosts that it names, if they really need it. */
-function removeObstacles(session: Session, { next, findings }: Survey): boolean {
-  const named = session.world.hosts.filter(
-    ({ name }) => next.text.includes(name) || findings[0]?.code === 'cluster-unreachable',
-  )
-  const repairs = [
-    ['mounts the data disk', named.filter(({ unmounted, isOn }) => unmounted && isOn)],
-    [
-      'repairs the network and the permissions',
-      named.filter(({ obstacles, isOn }) => isOn && obstacles.size > 0),
-    ],
-    ['switches the power on', named.filter(({ isOn }) => !isOn && next.command === '')],
-  ] as const
-  const [what, hosts = []] = repairs.find(([, some]) => some.length > 0) ?? []
-  if (!what) return false
-  const repair = () => {
-    for (const host of hosts) {
-      if (!host.isOn) powerOn(host)
-      else if (!host.unmounted) host.obstacles.clear()
-      else {
-        stopService(host)
-        Object.assign(host, { data: host.unmounted.data, unmounted: undefined })
-      }
-    }
-  }
-  session.byHand(
-    `The operator ${what} on ${hosts.map(({ name }) => name).join(', ')}.`,
-    repair,
-    !hosts[0]?.isOn,
-  )
-  return true
-}
-
-/** Follows the advice to its end, and judges the progress. */
+/** Follows the advice to its end, and judges the progress. A lasting fault may hold it up, so those end first. */
 export async function followAdvice(session: Session): Promise<void> {
   const seen = new Set<string>()
+  let hasFallenBack = false
   for (let round = 0; ; round++) {
     const survey = await session.inspect()
     if (!survey) return
     const { next, findings } = survey
-    const situation = `${findings[0]?.code} ${next.command} ${stateOf(session.world)}`
-    if (seen.has(situation) || round === mostRounds)
-      return session.judge.report(
-        'circle',
-        `${findings[0]?.code} and ${next.runbook || 'a person'}`,
-        next.text,
-      )
+    const code = findings[0]?.code ?? ''
+    const situation = `${code} ${next.command} ${stateOf(session.world)}`
+    const isCircle = seen.has(situation) || round >= mostRounds
     seen.add(situation)
-    if (!(await followOnce(session, survey, true))) return
+    const result = isCircle ? 'stuck' : await followOnce(session, survey)
+    if (result === 'ended') return
+    if (result === 'followed' || endFaults(session)) continue
+    if (hasFallenBack || !next.text.includes('way=survivor')) {
+      const cause = isCircle ? `${code} and ${next.runbook || 'a person'}` : code
+      return session.judge.report(isCircle ? 'circle' : 'dead-end', cause, next.text)
+    }
+    hasFallenBack = true
+    const off = session.world.hosts.filter(({ isOn }) => !isOn).map(({ name }) => name)
+    await session.run('etcd-recover', {
+      way: 'survivor',
+      ...(off[0] && { acknowledgeUnreachable: off.join() }),
+    })
   }
 }

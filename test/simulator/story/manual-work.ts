@@ -1,7 +1,103 @@
 import type { Survey } from '../judge/honesty.ts'
+import { copiesIn, servedDatabases } from '../judge/truth.ts'
+import { editInventory } from '../world/accidents.ts'
+import { powerOn, stopService } from '../world/service.ts'
+import { type Host, processesOf } from '../world/world.ts'
 import type { Session } from './session.ts'
 
-/** `done`: the person has done it. `left`: the statement is true, and the story ends. Undefined: it is not true. */
-type Work = (session: Session, survey: Survey) => 'done' | 'left' | undefined
+/** What a person does when the advice is no command. Nothing is done unless the advice is true of the world. */
 
-export const manualWork: Readonly<Record<string, Work>> = {}
+function mount(host: Host): void {
+  stopService(host)
+  Object.assign(host, { data: host.unmounted?.data, unmounted: undefined })
+}
+
+function onHosts(
+  session: Session,
+  what: string,
+  hosts: readonly Host[],
+  repair: (host: Host) => void,
+): boolean {
+  if (hosts.length === 0) return false
+  const line = `The operator ${what} on ${hosts.map(({ name }) => name).join(', ')}.`
+  session.byHand(line, () => hosts.forEach(repair), repair === powerOn)
+  return true
+}
+
+const reconnect = (session: Session, hosts: readonly Host[]) =>
+  onHosts(
+    session,
+    'repairs the network and the permissions',
+    hosts.filter(({ obstacles }) => obstacles.size > 0),
+    ({ obstacles }) => obstacles.clear(),
+  )
+
+const boot = (session: Session, hosts: readonly Host[]) =>
+  onHosts(
+    session,
+    'switches the power on',
+    hosts.filter(({ isOn }) => !isOn),
+    powerOn,
+  )
+
+/** Ends a partition, or else a power cut. Returns false if there is none. */
+export function endFaults(session: Session): boolean {
+  const { leftOut = [] } = session.judge.cluster()
+  const hosts = session.world.hosts.filter(({ name }) => !leftOut.includes(name))
+  return reconnect(session, hosts) || boot(session, hosts)
+}
+
+function correctInventory(session: Session): boolean {
+  const { members } = session.judge.cluster()
+  const listed = servedDatabases(session.world)[0]?.members ?? []
+  const wrong = listed.filter(({ name, peerHost }) => name in members && members[name] !== peerHost)
+  if (wrong.length === 0) return false
+  const correct = (byName: Record<string, string>, spares: string[]) => {
+    for (const { name, peerHost } of wrong) {
+      const [former = '', rival] = [
+        byName[name],
+        Object.keys(byName).find((other) => byName[other] === peerHost),
+      ]
+      if (rival) byName[rival] = former
+      else if (spares.includes(peerHost)) spares[spares.indexOf(peerHost)] = former
+      byName[name] = peerHost
+    }
+  }
+  session.byHand('The operator corrects the inventory.', () => editInventory(session.world, correct))
+  return true
+}
+
+/** By finding: true if it is right to leave the rest to a person, who has to decide or to bring something. */
+const isBeyondQuorate: Readonly<Record<string, (session: Session) => boolean>> = {
+  'quorum-data-lost': ({ world }) =>
+    !copiesIn(world).some(
+      ({ data, database, kind }) =>
+        kind === 'backup' || (kind === 'member' && !data?.isDamaged && database.events.length > 0),
+    ),
+  // A rolling upgrade of two members would cost the quorum, and the advice is to add one.
+  'versions-differ': ({ world }) =>
+    new Set(processesOf(world).map(({ version }) => version)).size > 1 && servedDatabases(world).length < 3,
+  'data-undecided': ({ world }) =>
+    new Set(servedDatabases(world).map(({ events }) => events.map(({ key }) => key).join())).size > 1,
+}
+
+/** Returns undefined if the advice asks for nothing that the world needs. */
+export function doManualWork(session: Session, { next, findings }: Survey): 'followed' | 'ended' | undefined {
+  const code = findings[0]?.code ?? ''
+  const named = session.world.hosts.filter(
+    ({ name }) => next.text.includes(name) || code === 'cluster-unreachable',
+  )
+  const on = named.filter(({ isOn }) => isOn)
+  const isDone =
+    onHosts(
+      session,
+      'mounts the data disk',
+      on.filter(({ unmounted }) => unmounted),
+      mount,
+    ) ||
+    reconnect(session, on) ||
+    (next.command === '' && boot(session, named)) ||
+    (findings.some((one) => one.code === 'member-on-other-host') && correctInventory(session))
+  if (isDone) return 'followed'
+  return next.command === '' && isBeyondQuorate[code]?.(session) ? 'ended' : undefined
+}

@@ -116,7 +116,7 @@ async function perform(session: Session, { task, host: index }: Task): Promise<u
     case 'advice':
       for (let round = 0; round < 2; round++) {
         const survey = await session.inspect()
-        if (!survey || !(await followOnce(session, survey, false))) break
+        if (!survey || (await followOnce(session, survey)) !== 'followed') break
       }
       return undefined
     case 'inspect':

@@ -166,11 +166,12 @@ export class Session {
       sources: new Set<string>(),
       sourceHost: '',
       approved: [],
-      failed: new Set<string>(),
+      tried: new Set<string>(),
       isTerminated: false,
       questions: 0,
     }
-    const owed = judge.owed()
+    // The run's own questions do not excuse its result.
+    const owed = judge.owed().map((write) => ({ ...write }))
     const end = await runRunbook(runbook, inputs, {
       around: (call, perform, changes) =>
         changes ? this.#change(run, call, perform) : this.#attempt(call, perform),
@@ -186,6 +187,7 @@ export class Session {
     })
     if ('failure' in end && end.failure.code) reach('refusals', end.failure.code)
     reach('runbooks', runbook)
+    if (run.sources.size > 0 && end.kind !== 'done') judge.circumstances.add('after an unfinished restore')
     judge.afterChange(runbook)
     if (end.kind === 'done') judgeResult(judge, runbook, end.outputs, owed)
     return end
@@ -259,20 +261,18 @@ export class Session {
       )
     else this.lines.push(`  "${failure.summary}" fails: ${failure.message}`)
     this.#nextMoment(run, 'the answer')
-    const careful: readonly DecisionKind[] = [
-      'approve',
-      ...(run.failed.has(failure.step) || failure.code ? [] : ['retry' as const]),
-      'rollback',
-      'skip',
-      'abort',
-    ]
+    const careful = (['approve', 'retry', 'rollback', 'skip', 'abort'] as const).filter((kind) =>
+      kind === 'retry' && failure.code
+        ? false
+        : kind === 'approve' || !run.tried.has(`${kind} ${failure.step}`),
+    )
     const pick = this.#answers.shift()
     // Most questions are approved, or few stories would get far.
     const isFree = pick !== undefined && (!approval || pick % 3 === 0)
     const answer =
       (isFree ? offers[Math.floor(pick / 3) % offers.length] : careful.find((one) => offers.includes(one))) ??
       'abort'
-    run.failed.add(failure.step)
+    run.tried.add(`${answer} ${failure.step}`)
     if (answer === 'approve' && covers) {
       run.approved.push((write) => clusters.has(write.clusterId) && covers(write))
       for (const write of judge.writes) write.isAnnounced ||= covers(write)
@@ -290,7 +290,8 @@ interface RunState {
   sourceHost: string
   /** The tests for the writes that the approved questions give up. */
   readonly approved: ((write: Write) => boolean)[]
-  readonly failed: Set<string>
+  /** The answers that were given, each with its step. */
+  readonly tried: Set<string>
   isTerminated: boolean
   questions: number
 }
