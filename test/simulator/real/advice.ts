@@ -4,16 +4,17 @@ import type { Inspection, RealSession } from './session.ts'
 
 /** An operator who does on real hosts what etcd-inspect says, like the one in story/advice.ts. */
 
-/** Follows the advice until there is nothing more to do, but at most `rounds` times. */
+/** Follows the advice until there is nothing more to do or it repeats a failure, but at most `rounds` times. */
 export async function followRealAdvice(session: RealSession, rounds: number): Promise<void> {
+  let failed = ''
   for (let round = 0; round < rounds; round++) {
     const inspection = await session.inspect()
     const { kind, command, runbook, inputs } = inspection.next
     if (kind === 'none') return
     const repair = kind === 'person' && (await repairHosts(session, inspection))
     if (repair) await session.settleAfter(`The operator ${repair}.`)
-    else if (command === '') return
-    else await session.run(runbook, inputs)
+    else if (command === '' || command === failed) return
+    else failed = (await session.run(runbook, inputs)) ? '' : command
   }
 }
 

@@ -69,8 +69,11 @@ export class RealSession {
     return inspection
   }
 
-  /** Runs a runbook. The operator makes true what the command confirms, by powering off the hosts that it names. */
-  async run(runbook: string, inputs: Readonly<Record<string, string>> = {}): Promise<void> {
+  /**
+   * Runs a runbook, and returns true if it succeeds. The operator makes true what the command confirms, by powering off
+   * the hosts that it names.
+   */
+  async run(runbook: string, inputs: Readonly<Record<string, string>> = {}): Promise<boolean> {
     const { site } = this
     const { operator, lab, places } = site
     const confirmed = inputs['acknowledgeUnreachable']?.split(',') ?? []
@@ -89,12 +92,14 @@ export class RealSession {
     this.milestones.push({
       kind: 'run',
       runbook,
-      end,
+      // This operator gives up a run at a failed step, and undoes nothing.
+      end: end === 'stuck' ? 'aborted' : end,
       sources: [...new Set(choices.map(({ code }) => code))],
       sourceHost: choices.at(-1)?.host ?? '',
       equalHosts: [...stored.keys()].filter((host) => stored.get(host) === keys),
     })
     for (const question of approved) this.#tell(`  It asks: ${question.message.replace(/\s+/g, ' ')}`)
     await this.settleAfter(`${runbook} ${JSON.stringify(inputs)}: ${end}. ${message}`)
+    return end === 'done'
   }
 }

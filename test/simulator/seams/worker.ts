@@ -20,6 +20,7 @@ import type { WorkerParts } from '../../../worker/parts.ts'
 import type { Patch } from '../series.ts'
 import { addressOf, workDir } from '../world/world.ts'
 import { simulatedPool } from './etcd.ts'
+import { requireLockLeases } from './locks.ts'
 // oxlint-disable-next-line import/no-unassigned-import -- installs its stand-ins
 import './services.ts'
 import { soundPreconditions } from './sound-hosts.ts'
@@ -120,6 +121,7 @@ export async function startWorker(patches: readonly Patch[]): Promise<void> {
     }
   })
   standIn(readRunbooks, async () => sources)
+  requireLockLeases(environment)
   // An edit parses the same few inventories over and over.
   const documents = new Map<string, ReturnType<typeof readYaml>>()
   const parse: typeof readYaml = standIn(readYaml, (file, text) =>
