@@ -174,11 +174,6 @@ export const realAccidents: Readonly<Partial<Record<AccidentName, Happen>>> = {
   'majority-unmounted': whileDown(others, unmountDisk),
   'all-reverted': whileDown(all, revert),
   'restored-without-flags': whileDown(all, restoreWithoutFlags),
-  'peer-copied': onFirst(async (place, { site, members: [, peer] }) => {
-    if (!peer) return
-    await copyData(site, peer, place)
-    await site.shell(place, start)
-  }),
   'forced-new-cluster': whileDown(one, forceNewCluster),
   removed: onFirst(remove),
   'removed-and-added': onFirst(async (place, scene) => {

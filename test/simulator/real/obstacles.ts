@@ -29,5 +29,8 @@ export async function clearObstacles(site: Site, places: readonly Place[]): Prom
   const script = `if [ -e ${cutMark} ] || [ ! -x ${journal} ]; then rm -f ${cutMark}; chmod a+x ${journal}; echo cleared; fi`
   const on = thatAreOn(site, places)
   for (const { machine } of on) await site.lab.heal(machine)
-  return (await site.onMembers(script, on)).includes('cleared')
+  if (!(await site.onMembers(script, on)).includes('cleared')) return false
+  // Peers dial again only after their connections have timed out. Source: etcd, `ConnReadTimeout` in rafthttp.
+  await site.witness.settle(({ others }) => others.length === 0)
+  return true
 }

@@ -104,11 +104,16 @@ async function perform(session: RealSession, story: Story, event: Task): Promise
       return session.inspect()
     case 'backup':
       return session.run('etcd-backup')
-    case 'move': {
+    case 'move':
+    case 'replace': {
       const { members, spare } = realSceneAround(session.site, host)
       const listed = Object.entries(listedInInventory(session.site).members)
       const [member = ''] = listed.find(([, name]) => name === members[0]?.host) ?? []
-      return session.run('etcd-migrate-node', { member, to: (spare ?? members[0])?.host ?? '' })
+      if (!spare) throw new Error(`The task ${task} needs a spare on real hosts.`)
+      return session.run(task === 'move' ? 'etcd-migrate-node' : 'etcd-replace-member', {
+        member,
+        to: spare.host,
+      })
     }
     case 'upgrade':
       return session.run('etcd-rolling-upgrade', { version: nextVersionOf(story) })
