@@ -117,7 +117,9 @@ async function perform(session: RealSession, story: Story, event: Task): Promise
     }
     case 'upgrade':
       return session.run('etcd-rolling-upgrade', { version: nextVersionOf(story) })
-    default:
+    case 'recover-from-snapshot':
+    case 'recover-from-survivor':
+    case 'restore-other-backup':
       throw new Error(`Add the task ${task} to test/simulator/real/play.ts.`)
   }
 }

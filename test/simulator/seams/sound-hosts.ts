@@ -81,7 +81,7 @@ standIn(checkCertificateFiles, async () => [])
 standIn(findUnbindable, always([]))
 standIn(planConfig, async (_cluster, { host: name }) => {
   logIn({ name })
-  return { format: 'environment', text: '', before: undefined }
+  return { format: 'environment' as const, text: '', before: undefined }
 })
 // `findStartObstacles` calls this check itself, not as the precondition of an action.
 Object.assign(configWritable, { check: async () => yes })
