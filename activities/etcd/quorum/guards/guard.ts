@@ -16,6 +16,7 @@ import { memberMeant } from './member-change.ts'
 import {
   formerIdsOn,
   isLeftOut,
+  isOwnSilentStray,
   isOwnStray,
   occupantName,
   findOccupant,
@@ -63,10 +64,10 @@ async function guardStop(context: ActionContext, stop: Disruption): Promise<read
       ? undefined
       : occupantName(seen, host, await withOwnerChecked(target, seen, occupant))
     const what = `${member ?? 'etcd'} on ${host} was not taken out of service`
-    const foreign = isOwnStray(cluster, seen, host, occupant)
-      ? undefined
-      : whyForeign(seen, name, occupant, formerIdsOn(cluster, host))
-    if (foreign !== undefined) return { what, refusals: refusal('identity', foreign) }
+    const foreign = whyForeign(seen, name, occupant, formerIdsOn(cluster, host))
+    const isOwn = async () =>
+      isOwnStray(cluster, seen, host, occupant) || isOwnSilentStray(target, seen, occupant)
+    if (foreign !== undefined && !(await isOwn())) return { what, refusals: refusal('identity', foreign) }
     if (member === undefined) return { what, refusals: former ? [] : await refusalsOfUnnamed(target, seen) }
     const refusals = await withSecondLook(target, looked, member, (known) => [
       ...refusalsOfStop(known, member, alone),

@@ -4,6 +4,7 @@ import { mockInspection } from '../status/supposed-inspection.ts'
 import {
   formerIdsOn,
   isLeftOut,
+  isOwnSilentStray,
   isOwnStray,
   occupantName,
   type Occupant,
@@ -178,3 +179,25 @@ test.each([
   const occupant = await withOwnerChecked(target, seen, { stopped: false, data: { ...ours, memberId: '2' } })
   expect(occupantName(seen, 'h1', occupant)).toBe(expected)
 })
+
+test.each<[string, readonly string[] | undefined, 'yes' | 'unknown', boolean]>([
+  ["only this cluster's hosts", ['10.0.0.1', '10.0.0.2'], 'yes', true],
+  ['another host', ['10.0.0.1', '10.0.0.7'], 'yes', false],
+  ['nothing', undefined, 'yes', false],
+  ["only this cluster's hosts, beside a quorum that is unknown", ['10.0.0.1'], 'unknown', false],
+])(
+  'a silent etcd of another cluster whose peer port lists %s',
+  async (_what, addresses, quorumLives, own) => {
+    const at = (address: string) => ({ ...layout('a', '/a'), address })
+    const demo = cluster('demo', { 'host-1': at('10.0.0.1'), 'host-2': at('10.0.0.2') }, {})
+    const list = JSON.stringify(addresses?.map((address) => ({ peerURLs: [`http://${address}:2380`] })) ?? '')
+    const exec = async ({ argv }: { argv: string[] }) => ({
+      code: 0,
+      stdout: argv[0] === 'curl' ? list : '',
+      stderr: '',
+    })
+    const target = { name: 'host-1', remote: { name: 'host-1', exec }, layout: at('10.0.0.1'), cluster: demo }
+    const seen = mockInspection({ members: [{ healthy: false }, {}, {}], quorumLives })
+    expect(await isOwnSilentStray(target as never, seen, { stopped: false, data: theirs })).toBe(own)
+  },
+)

@@ -3,6 +3,7 @@ import { readDataDirectories } from '../../access/host/data-directories.ts'
 import type { Identity } from '../../access/host/wal-head.ts'
 import { attempt } from '../../../common/failure.ts'
 import { readMachineId } from '../../access/host/machine-id.ts'
+import { readPeerMembership } from '../../config/files/peer-membership.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { readServiceState } from '../../access/managers/manager.ts'
 import type { EtcdMember } from '../../access/client/answers.ts'
@@ -102,6 +103,21 @@ export function isOwnStray(
   return members.every(
     ({ id, peerUrls }) => id === answers?.memberId || hostOfPeer(cluster, { peerUrls }) !== undefined,
   )
+}
+
+/**
+ * Like `isOwnStray`, for an etcd that does not respond, such as one that went back to its data from before a restore.
+ * Its peer port must show that all its members are on this cluster's hosts.
+ */
+export async function isOwnSilentStray(
+  { name, remote, layout, cluster }: EtcdHost,
+  { members: views, quorumLives }: Pick<Inspection, 'members' | 'quorumLives'>,
+  { answers }: Occupant,
+): Promise<boolean> {
+  const expected = views.some(({ healthy, peerHost, host }) => !healthy && host === name && peerHost === name)
+  if (quorumLives !== 'yes' || !expected || answers) return false
+  const members = await readPeerMembership(remote, layout)
+  return members?.every((one) => hostOfPeer(cluster, one) !== undefined) ?? false
 }
 
 /**
