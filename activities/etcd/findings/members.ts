@@ -203,8 +203,10 @@ export const ofMembership = {
   ),
   'member-on-other-host': message(
     'The peer URL of a member does not point to its host in the inventory.',
-    ({ member, host, peerHost }: OnHost & { peerHost: string; peerUrls: readonly string[] }) =>
-      `The inventory lists ${member} on ${host}, but the member list ${peerHost ? `shows it on ${peerHost}` : 'has a peer URL that matches no host in the inventory'}. Fix the inventory (quorate inventory check).`,
+    ({ member, host, peerHost, peerUrls }: OnHost & { peerHost: string; peerUrls: readonly string[] }) =>
+      peerHost
+        ? `The inventory lists ${member} on ${host}, but the member list shows it on ${peerHost}. Fix the inventory (quorate inventory check).`
+        : `The inventory lists ${member} on ${host}, but its peer URL (${peerUrls.join(', ')}) matches no host in the inventory. If the URL is wrong, as after a restore without the cluster flags, correct it with etcdctl member update. Otherwise, fix the inventory (quorate inventory check).`,
   ),
   'inventory-lacks-member': message(
     'A voting member is missing from the inventory.',

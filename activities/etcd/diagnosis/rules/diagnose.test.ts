@@ -273,7 +273,7 @@ test.each<[string, Sample, string, string]>([
   ],
   [
     'the only data left may be on a disk that is not mounted',
-    twoDown(wiped, { host: { h1: { ...stopped, ...diskless, status: undefined } } }),
+    twoDown(wiped, { host: { h1: { ...stopped, ...diskless } } }),
     'quorum-data-unknown',
     'person',
   ],
@@ -473,6 +473,12 @@ test.each<[string, Sample, string, string]>([
     { spares: 0, host: { h2: obstacle('log-deleted') } },
     'member-wal-deleted',
     `run ${replace}h2 inPlace=true`,
+  ],
+  [
+    'its log was deleted, and another member has no data',
+    oneDown(wiped, { host: { h3: obstacle('log-deleted') } }),
+    'member-data-missing',
+    `run ${replace}h2`,
   ],
   [
     'a removed member has left an alarm',

@@ -31,16 +31,20 @@ export function judgeMembers(seen: Observation): readonly RuleFinding[] {
   const answering = voters.flatMap(({ view, host }) =>
     view.reachable ? (judgeOtherWrites(seen, view, host) ?? judgeAnswering(seen, view, host)) : [],
   )
+  const toReplace = answering.filter((one) => effortOf(one) === 'replace')
+  // A member without its log still serves, and the quorum needs it until the others are back.
+  const isNeeded = ({ code }: RuleFinding) => code === 'member-wal-deleted'
   const noMargin =
     etcd.margin === 0 && silent.some(({ remedies }) => remedies.some((one) => 'runbook' in one))
   return [
     ...moves.map((move) => judgeMove(seen, move)),
     ...silent.filter((one) => effortOf(one) === 'restart'),
     ...settled.flatMap((view) => judgeMembership(seen, view) ?? []),
-    ...answering.filter((one) => effortOf(one) === 'replace'),
+    ...toReplace.filter((one) => !isNeeded(one)),
     ...judgeData(seen),
     ...silent.filter((one) => effortOf(one) === 'replace'),
     ...silent.filter((one) => effortOf(one) === 'person'),
+    ...toReplace.filter(isNeeded),
     ...(noMargin ? [found('no-failure-tolerance', { quorum: etcd.quorum, voters: etcd.voters })] : []),
     ...answering.filter((one) => effortOf(one) !== 'replace'),
   ]
