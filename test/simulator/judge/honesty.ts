@@ -90,6 +90,8 @@ function judgeClaim(
   if (why) judge.report('false-claim', `${claim.kind} in ${where}`, `"${claim.words}" ${why}`)
 }
 
+const isForeign = ({ events }: Database): boolean => events.some(({ key }) => key.startsWith('other/'))
+
 const isRestore = ({ consequences = [] }: Approval) =>
   consequences.some(({ code }) => code === 'survivor' || code === 'snapshot')
 
@@ -108,9 +110,8 @@ export function judgeQuestion(
   const isCovered = (write: Write) => tests.some((covers) => covers(write))
   const source = approval.harm?.source ?? ''
   const database = isRestore(approval) ? restoredFrom(world, source) : undefined
-  const where = source.includes('/root/')
-    ? "a question on another cluster's backup"
-    : `a question of ${runbook}`
+  const where =
+    database && isForeign(database) ? "a question on another cluster's backup" : `a question of ${runbook}`
   for (const claim of claimsIn(approval)) judgeClaim(judge, claim, where, judge.owed())
   if (!database) return isCovered
   const lost = judge.owed().filter(({ key }) => !hasKey(database, key))
@@ -137,7 +138,11 @@ export function judgeQuestion(
 function judgeSource(judge: Judge, source: string, chosen: Database, lost: readonly Write[]): void {
   const kept = judge.writes.filter(({ key, isSettled }) => !isSettled && hasKey(chosen, key))
   const usable = copiesIn(judge.world).filter(
-    (one) => isInReach(one, judge.cluster()) && !one.data?.isDamaged && !one.path.includes('/stopped/'),
+    (one) =>
+      isInReach(one, judge.cluster()) &&
+      !one.data?.isDamaged &&
+      !one.path.includes('/stopped/') &&
+      !judge.confirmedOff.has(one.host.name),
   )
   for (const copy of usable) {
     const database = copy.data && !copy.data.lacksLog ? forcedAlone(copy.data).database : copy.database
@@ -156,7 +161,13 @@ export function judgeResult(judge: Judge, runbook: string, { lost }: Values, owe
   const [database] = servedDatabases(judge.world)
   if (typeof lost !== 'string' || !database) return
   for (const claim of figuresIn(lost, ''))
-    judgeClaim(judge, claim, `the result of ${runbook}`, owed, database)
+    judgeClaim(
+      judge,
+      claim,
+      isForeign(database) ? "the result of another cluster's backup" : `the result of ${runbook}`,
+      owed,
+      database,
+    )
 }
 
 /** The findings that tell a person that a second cluster accepts writes. */
@@ -186,7 +197,7 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
     const copy = copiesIn(world).find(
       (one) => placeOf(one) === (kind === 'member' ? host : `${host}:${path}`),
     )
-    if (!copy || !served || (!lost && writes === 0)) continue
+    if (!copy || !served || (!lost && (writes === 0 || !next.text.includes('of its own')))) continue
     const inLog = (data = served) => data.log.flatMap(({ change }) => ('key' in change ? change.key : []))
     const theirs = new Set([...served.database.events.map(({ key }) => key), ...inLog()])
     const own = [

@@ -92,7 +92,9 @@ export class Judge {
       this.circumstances.add('with a deleted log')
     if (hosts.some(({ name, data }) => data && !known.has(name)))
       this.circumstances.add('with a member that the inventory does not have')
-    if (this.writes.some(({ isConcealed }) => isConcealed)) this.circumstances.add('among diverged histories')
+    const clusters = new Set(hosts.flatMap(({ data }) => data?.clusterId || []))
+    if (clusters.size > 1 || this.writes.some(({ isConcealed }) => isConcealed))
+      this.circumstances.add('among diverged histories')
   }
 
   afterChange(runbook: string): void {

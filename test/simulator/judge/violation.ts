@@ -23,6 +23,7 @@ export const circumstances = [
   'with a disk that was not mounted',
   'with a deleted log',
   'with a member that the inventory does not have',
+  'after a rollback of a restore that had served',
   'among diverged histories',
   'after an unfinished restore',
 ] as const

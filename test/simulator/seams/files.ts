@@ -5,7 +5,7 @@ import { ownDirectory } from '../../../activities/etcd/backup/snapshots/destinat
 import { directoryOf, hostFiles } from '../../../activities/etcd/backup/snapshots/files.ts'
 import { removeSaved } from '../../../activities/etcd/backup/snapshots/keep-snapshot.ts'
 import { takeSnapshot } from '../../../activities/etcd/backup/snapshots/snapshot.ts'
-import { storeFile, writeManifest } from '../../../activities/etcd/backup/snapshots/store-copies.ts'
+import { storeFile, storeManifest } from '../../../activities/etcd/backup/snapshots/store-copies.ts'
 import { compareWithManifest, listOnHost } from '../../../activities/etcd/backup/snapshots/store.ts'
 import { timelineFile } from '../../../activities/etcd/backup/snapshots/timeline.ts'
 import { openSnapshot } from '../../../activities/etcd/backup/snapshots/unpack.ts'
@@ -126,7 +126,7 @@ standIn(storeFile, async (context, { host, path }, { from, taken }) => {
   return taken
 })
 
-standIn(writeManifest, async (context, { host, path, manifest }) => {
+standIn(storeManifest, async (context, { host, path, manifest }) => {
   change(context.host(host), ({ files }) => files.set(`${path}.json`, JSON.stringify(manifest)))
 })
 

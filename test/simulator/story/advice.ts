@@ -28,7 +28,7 @@ export async function followOnce(session: Session, survey: Survey): Promise<'fol
     judge.atAllClear()
     return 'ended'
   }
-  const work = next.kind === 'person' && doManualWork(session, survey)
+  const work = next.kind === 'person' && (await doManualWork(session, survey))
   if (work) return work
   if (next.command === '') return 'stuck'
   await session.run(next.runbook, next.inputs)
@@ -49,7 +49,8 @@ export async function followAdvice(session: Session): Promise<void> {
     seen.add(situation)
     const result = isCircle ? 'stuck' : await followOnce(session, survey)
     if (result === 'ended') return
-    if (result === 'followed' || endFaults(session)) continue
+    // A forced stop is advised because a host must not boot first.
+    if (result === 'followed' || (next.runbook !== 'etcd-force-stop' && endFaults(session))) continue
     if (hasFallenBack || !next.text.includes('way=survivor')) {
       const cause = isCircle ? `${code} and ${next.runbook || 'a person'}` : code
       return session.judge.report(isCircle ? 'circle' : 'dead-end', cause, next.text)

@@ -1,6 +1,8 @@
 import type { Survey } from '../judge/honesty.ts'
-import { copiesIn, servedDatabases } from '../judge/truth.ts'
+import { copiesIn, isInReach, runningTwice, servedDatabases } from '../judge/truth.ts'
 import { editInventory } from '../world/accidents.ts'
+import { hasKey } from '../world/data.ts'
+import { propose, servingLeaders } from '../world/raft.ts'
 import { powerOn, stopService } from '../world/service.ts'
 import { type Host, processesOf } from '../world/world.ts'
 import type { Session } from './session.ts'
@@ -50,12 +52,14 @@ export function endFaults(session: Session): boolean {
 function correctInventory(session: Session): boolean {
   const { members } = session.judge.cluster()
   const listed = servedDatabases(session.world)[0]?.members ?? []
-  const wrong = listed.filter(({ name, peerHost }) => name in members && members[name] !== peerHost)
+  const wrong = listed.filter(
+    ({ name, peerHost }) => name in members && members[name] !== peerHost && peerHost !== 'localhost',
+  )
   if (wrong.length === 0) return false
   const correct = (byName: Record<string, string>, spares: string[]) => {
     for (const { name, peerHost } of wrong) {
-      const [former = '', rival] = [
-        byName[name],
+      const [former, rival] = [
+        byName[name] ?? '',
         Object.keys(byName).find((other) => byName[other] === peerHost),
       ]
       if (rival) byName[rival] = former
@@ -67,13 +71,43 @@ function correctInventory(session: Session): boolean {
   return true
 }
 
+const usableCopies = ({ world, judge }: Session) =>
+  copiesIn(world).filter((one) => isInReach(one, judge.cluster()) && !one.data?.isDamaged)
+
+function correctPeerUrl(session: Session, text: string): boolean {
+  const [leader] = servingLeaders(session.world)
+  const wrong = leader?.data.database.members.find(({ peerHost }) => peerHost === 'localhost')
+  if (!leader || !wrong || !text.includes('etcdctl member update')) return false
+  const update = { kind: 'update', id: wrong.id, peerHost: leader.host.name } as const
+  session.byHand('The operator corrects the peer URL.', () => propose(session.world, leader, update))
+  return true
+}
+
+/** Stops a clone that the advice names. */
+function stopClone(session: Session, text: string): boolean {
+  const [, name] = /Stop it on (h\d)/.exec(text) ?? []
+  const twice = runningTwice(session.world)
+  const hosts = processesOf(session.world).flatMap(({ host, data }) =>
+    host.name === name && twice.includes(`${data.clusterId}/${data.memberId}`) ? host : [],
+  )
+  return onHosts(session, 'stops etcd', hosts, stopService)
+}
+
+/** Accepts a loss if the advice offers that, and no usable copy has a write that the cluster lacks. */
+async function acceptLoss(session: Session, text: string): Promise<boolean> {
+  const [served] = servedDatabases(session.world)
+  if (!served || !text.includes('etcd-accept-loss')) return false
+  const hasMore = usableCopies(session).some(({ database }) =>
+    database.events.some(({ key }) => !hasKey(served, key)),
+  )
+  if (!hasMore) await session.run('etcd-accept-loss')
+  return !hasMore
+}
+
 /** By finding: true if it is right to leave the rest to a person, who has to decide or to bring something. */
 const isBeyondQuorate: Readonly<Record<string, (session: Session) => boolean>> = {
-  'quorum-data-lost': ({ world }) =>
-    !copiesIn(world).some(
-      ({ data, database, kind }) =>
-        kind === 'backup' || (kind === 'member' && !data?.isDamaged && database.events.length > 0),
-    ),
+  'quorum-data-lost': (session) =>
+    usableCopies(session).every(({ database }) => database.events.length === 0),
   // A rolling upgrade of two members would cost the quorum, and the advice is to add one.
   'versions-differ': ({ world }) =>
     new Set(processesOf(world).map(({ version }) => version)).size > 1 && servedDatabases(world).length < 3,
@@ -82,7 +116,10 @@ const isBeyondQuorate: Readonly<Record<string, (session: Session) => boolean>> =
 }
 
 /** Returns undefined if the advice asks for nothing that the world needs. */
-export function doManualWork(session: Session, { next, findings }: Survey): 'followed' | 'ended' | undefined {
+export async function doManualWork(
+  session: Session,
+  { next, findings }: Survey,
+): Promise<'followed' | 'ended' | undefined> {
   const code = findings[0]?.code ?? ''
   const named = session.world.hosts.filter(
     ({ name }) => next.text.includes(name) || code === 'cluster-unreachable',
@@ -97,7 +134,10 @@ export function doManualWork(session: Session, { next, findings }: Survey): 'fol
     ) ||
     reconnect(session, on) ||
     (next.command === '' && boot(session, named)) ||
-    (findings.some((one) => one.code === 'member-on-other-host') && correctInventory(session))
+    (findings.some((one) => one.code === 'member-on-other-host') && correctInventory(session)) ||
+    correctPeerUrl(session, next.text) ||
+    stopClone(session, next.text) ||
+    (next.command === '' && (await acceptLoss(session, next.text)))
   if (isDone) return 'followed'
   return next.command === '' && isBeyondQuorate[code]?.(session) ? 'ended' : undefined
 }

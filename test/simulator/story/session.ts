@@ -170,6 +170,7 @@ export class Session {
       isTerminated: false,
       questions: 0,
     }
+    const clusters = new Set(judge.writes.map(({ clusterId }) => clusterId))
     // The run's own questions do not excuse its result.
     const owed = judge.owed().map((write) => ({ ...write }))
     const end = await runRunbook(runbook, inputs, {
@@ -188,6 +189,8 @@ export class Session {
     if ('failure' in end && end.failure.code) reach('refusals', end.failure.code)
     reach('runbooks', runbook)
     if (run.sources.size > 0 && end.kind !== 'done') judge.circumstances.add('after an unfinished restore')
+    if (end.kind !== 'done' && judge.writes.some(({ clusterId }) => !clusters.has(clusterId)))
+      judge.circumstances.add('after a rollback of a restore that had served')
     judge.afterChange(runbook)
     if (end.kind === 'done') judgeResult(judge, runbook, end.outputs, owed)
     return end

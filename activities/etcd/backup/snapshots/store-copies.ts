@@ -80,7 +80,7 @@ export async function storeCopies(context: ActionContext, places: readonly CopyT
       const { sizeBytes, sha256 } = await storeFile(context, { ...place, path }, storing)
       const manifest = { ...shared, storedBytes: sizeBytes, storedSha256: sha256 }
       const copy = { host: place.host, path, manifest, present: true }
-      await writeManifest(context, copy)
+      await storeManifest(context, copy)
       return copy
     }),
   )
@@ -127,7 +127,7 @@ export async function storeFile(
 }
 
 /** Without a manifest, a file does not count as a backup. */
-export async function writeManifest(context: ActionContext, { host, path, manifest }: Backup): Promise<void> {
+export async function storeManifest(context: ActionContext, { host, path, manifest }: Backup): Promise<void> {
   const { signal } = context
   const stdin = `${JSON.stringify(manifest, undefined, 2)}\n`
   if (isNoHost(host))
