@@ -13,12 +13,13 @@ test.each(shareOf(20).split(' ').map(Number))(
 )
 
 test('each known defect still shows, and no past defect does', async () => {
-  const outcome = await simulate({
-    seeds: [...new Set([...knownDefects, ...pastDefects].map(({ seed }) => seed))],
-  })
-  const shows = ({ says, seed }: (typeof knownDefects)[number]) =>
-    outcome.failures.some(({ expected, seeds }) => expected === says && seeds.includes(seed))
-  expect(knownDefects.filter((one) => !shows(one))).toEqual([])
+  const examples = [
+    ...knownDefects.flatMap(({ seeds }) => seeds.slice(0, 1)),
+    ...pastDefects.map(({ seed }) => seed),
+  ]
+  const outcome = await simulate({ seeds: [...new Set(examples)] })
+  const showing = new Set(outcome.failures.map(({ expected }) => expected))
+  expect(knownDefects.filter(({ says }) => !showing.has(says))).toEqual([])
   expect(unexpectedIn(outcome)).toBe('')
 })
 

@@ -1,15 +1,13 @@
 /**
  * The defects of the recovery's design that the simulator finds and that are not fixed yet. A failure counts for the
- * first entry that matches its signature. The patterns are wide, so a test requires the exact number of stories.
+ * first entry that matches its signature. The patterns are wide, so among the fixed seeds only the listed ones count.
  */
 
 export interface KnownDefect {
   readonly says: string
   readonly failures: RegExp
-  /** A story that shows it. */
-  readonly seed: number
-  /** How many of the seeds from 1 to 1,000 show it. */
-  readonly stories: number
+  /** All fixed seeds that show it. If there is none, a later one. */
+  readonly seeds: readonly number[]
 }
 
 /** The failures of a recovery's question, result or advice, in a story with one of these circumstances. */
@@ -22,102 +20,99 @@ export const knownDefects: readonly KnownDefect[] = [
   {
     says: "A restore of another cluster's backup overlooks its manifest.",
     failures: /^false-claim: no-manifest in a question on another/,
-    seed: 182,
-    stories: 24,
+    seeds: [
+      83, 112, 147, 182, 226, 256, 354, 358, 371, 374, 379, 391, 478, 532, 535, 536, 575, 660, 835, 842, 881,
+      895, 930, 989,
+    ],
   },
   {
     says: "A restore of another cluster's backup takes its figures from the cluster's own backup.",
     failures: /^false-claim: (exactly|nothing-lost|at-least) in (a question on|the result of) another/,
-    seed: 112,
-    stories: 10,
+    seeds: [112, 226, 371, 374, 535, 575, 835, 842, 881, 895],
   },
   {
     says: 'Hosts that a recovery left out form the old cluster when they boot, and an inspection does not say so.',
     failures: /^split: an inspection that begins with host-returned/,
-    seed: 352,
-    stories: 14,
+    seeds: [20, 67, 87, 331, 352, 521, 683, 704, 732, 790, 838, 858, 878, 910],
   },
   {
     says: 'Between diverged histories, the higher revision wins.',
     failures: /^history-chosen/,
-    seed: 160,
-    stories: 2,
+    seeds: [160, 878],
   },
   {
     says: 'A question names a backup as a loss although the source contains it.',
     failures: /^loss-invented: a backup that the source contains/,
-    seed: 15,
-    stories: 73,
+    seeds: [
+      15, 17, 24, 55, 58, 69, 91, 93, 95, 101, 103, 104, 107, 121, 127, 130, 137, 159, 168, 192, 197, 201,
+      207, 237, 259, 276, 293, 297, 329, 361, 368, 406, 427, 437, 471, 505, 511, 568, 593, 623, 665, 666, 670,
+      675, 705, 718, 727, 731, 753, 755, 764, 792, 793, 801, 813, 815, 832, 837, 861, 864, 899, 907, 912, 924,
+      925, 926, 941, 951, 952, 959, 992, 996, 999,
+    ],
   },
   {
     says: 'A database whose log was deleted is no candidate.',
     failures: ofRecovery('with a deleted log'),
-    seed: 548,
-    stories: 1,
+    seeds: [548],
   },
   {
     says: 'A recovery overlooks a member on a host that the inventory lists as a spare.',
     failures: ofRecovery('with a member that the inventory does not have'),
-    seed: 341,
-    stories: 7,
+    seeds: [27, 60, 212, 336, 341, 533, 922],
   },
   {
     says: 'A running member without any writes is chosen over a backup, and the recovery then refuses it.',
-    failures: /^circle: quorum-data-lost and etcd-recover/,
-    seed: 994,
-    stories: 3,
+    failures: /^(circle|advice-fails): quorum-data-lost and etcd-recover/,
+    seeds: [391, 891, 994],
   },
   {
     says: 'A recovery does not announce the loss of what members wrote while their disks were not mounted.',
     failures: new RegExp(
       `${ofRecovery('with a disk that was not mounted').source}|^write-lost: nothing is urgent, with a disk`,
     ),
-    seed: 286,
-    stories: 9,
+    seeds: [279, 286, 357, 405, 558, 700, 702, 784, 945],
   },
   {
     says: 'Among several histories, a recovery chooses a backup although another copy has more.',
     failures: /^needless-loss: a (member|backup), among/,
-    seed: 498,
-    stories: 5,
+    seeds: [69, 379, 498, 764, 942],
   },
   {
     says: 'A question says that all writes of a member are kept, and drops the last one, which was not marked as committed.',
     failures: /^false-claim: keeps-all-of/,
-    seed: 328,
-    stories: 2,
+    seeds: [328, 753],
   },
   {
     says: 'A rollback drops the writes that the restored cluster has accepted.',
     failures: ofRecovery('after a rollback of a restore that had served'),
-    seed: 317,
-    stories: 1,
+    seeds: [317],
   },
   {
     says: 'A start of stopped members says "Data loss: none" although another history has writes that they lack.',
     failures: /^false-claim: (exactly|nothing-lost) in (a question|the result) of etcd-recover, among/,
-    seed: 703,
-    stories: 6,
+    seeds: [73, 185, 249, 703, 824, 906],
   },
   {
     says: 'A question gives the time of the latest backup as the start of the loss, although that backup is of another history.',
     failures: /^loss-understated: .*, among/,
-    seed: 1014,
-    stories: 0,
+    seeds: [1014],
   },
   {
     says: 'The data of a removed member is chosen again and again, although etcd does not start from it.',
     failures: /^circle: writes-lost and etcd-restore-over, among/,
-    seed: 2167,
-    stories: 0,
+    seeds: [2167],
   },
   {
     says: 'A forced stop is advised before most hosts boot, and is refused because they are off.',
     failures: /^circle: writes-lost and etcd-force-stop/,
-    seed: 281,
-    stories: 4,
+    seeds: [77, 185, 281, 703],
   },
 ]
 
-export const knownDefectOf = (signature: string) =>
-  knownDefects.find(({ failures }) => failures.test(signature))
+/** `npm test` plays the seeds up to this one. */
+export const lastFixedSeed = 1000
+
+export function knownDefectOf(signature: string, seed: number): KnownDefect | undefined {
+  const defect = knownDefects.find(({ failures }) => failures.test(signature))
+  return seed > lastFixedSeed || defect?.seeds.includes(seed) ? defect : undefined
+}

@@ -1,7 +1,7 @@
 // Bundles the simulator with the product's source, and runs it in threads, because it replaces their clocks.
-import { once } from 'node:events'
-import { readdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import process from 'node:process'
 import { pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { build } from 'esbuild'
@@ -17,17 +17,31 @@ export const seedsFrom = (first, count) => Array.from({ length: count }, (_, at)
 /** Seeds per thread. A new thread frees the product's caches, and takes a few seconds to reach full speed. */
 const batch = 2000
 
-/** Plays a series; see series.ts. `onProgress` gets the outcome so far after each batch. */
-export async function simulate({ seeds, ...series }, { threads = 1, shrinks = true, onProgress } = {}) {
-  const file = await bundle(series.patches ?? [])
+/** Plays a series; see series.ts. `onProgress` gets the number of stories that were played so far. */
+export async function simulate(series, options = {}) {
+  mkdirSync(join(root, '.quorate'), { recursive: true })
+  // The bundle must lie in the project to find the dependencies.
+  const directory = mkdtempSync(join(root, '.quorate/simulator-'))
+  const remove = () => rmSync(directory, { recursive: true, force: true })
+  process.once('exit', remove)
+  try {
+    return await playBundle(await bundle(series.patches ?? [], directory), series, options)
+  } finally {
+    process.off('exit', remove)
+    remove()
+  }
+}
+
+async function playBundle(file, { seeds, ...series }, { threads = 1, shrinks = true, onProgress }) {
+  let played = 0
+  const count = (more) => onProgress?.((played += more))
   const size = Math.min(batch, Math.ceil(seeds.length / threads))
   let [next, outcome] = [0, { played: 0, failures: [], reached: {}, told: [] }]
   const work = async () => {
     while (next < seeds.length) {
-      const part = await inThread(file, { ...series, seeds: seeds.slice(next, (next += size)) })
+      const part = await inThread(file, { ...series, seeds: seeds.slice(next, (next += size)) }, count)
       outcome = merged(outcome, part)
       if (series.stopsEarly && part.played < size) next = Infinity
-      onProgress?.(outcome)
     }
   }
   await Promise.all(Array.from({ length: threads }, work))
@@ -37,11 +51,13 @@ export async function simulate({ seeds, ...series }, { threads = 1, shrinks = tr
   return { ...outcome, failures: [...failures, ...outcome.failures.filter((one) => !long.includes(one))] }
 }
 
-async function inThread(file, workerData) {
+async function inThread(file, workerData, count) {
   const worker = new Worker(file, { workerData, resourceLimits: { maxYoungGenerationSizeMb: 192 } })
-  const [outcome] = await once(worker, 'message')
-  await worker.terminate()
-  return outcome
+  return new Promise((resolve, reject) => {
+    worker
+      .on('message', ({ more, outcome }) => (outcome ? resolve(outcome) : count(more)))
+      .once('error', reject)
+  }).finally(() => worker.terminate())
 }
 
 function merged(first, second) {
@@ -50,8 +66,9 @@ function merged(first, second) {
     (a, b) => a.lines.length - b.lines.length,
   )
   for (const one of shortestFirst) {
-    const shorter = failures.get(one.signature)
-    failures.set(one.signature, shorter ? { ...shorter, seeds: [...shorter.seeds, ...one.seeds] } : one)
+    const key = `${one.signature} ${one.expected}`
+    const shorter = failures.get(key)
+    failures.set(key, shorter ? { ...shorter, seeds: [...shorter.seeds, ...one.seeds] } : one)
   }
   const { reached } = second
   for (const [topic, counts] of Object.entries(first.reached))
@@ -83,27 +100,25 @@ function rebindable(text, names) {
   ].join('\n')
 }
 
-/** Returns the path of the bundle. Its name follows from its content, so that series can run at the same time. */
-async function bundle(patches) {
+/** Returns the path of the bundle. */
+async function bundle(patches, directory) {
+  const outfile = join(directory, 'thread.cjs')
   for (const { file, find } of patches)
     if (read(root, file).split(find).length !== 2)
-      throw new Error(`${file} must contain this exactly once: ${find}`)
+      throw new Error(`Adapt the patch in past-defects.json. ${file} must contain this exactly once: ${find}`)
   const names = replacedNames()
   const load = ({ path }) => {
     const own = patches.filter(({ file }) => file === relative(root, path))
     const text = own.reduce((before, { find, replace }) => before.split(find).join(replace), read(path))
     return { contents: rebindable(text, names), loader: 'ts' }
   }
-  const { metafile } = await build({
+  await build({
     absWorkingDir: root,
     entryPoints: [join(here, 'thread.ts')],
-    outdir: '.quorate/simulator',
-    entryNames: '[hash]',
-    outExtension: { '.js': '.cjs' },
-    metafile: true,
+    outfile,
     bundle: true,
     platform: 'node',
-    logLevel: 'error',
+    logLevel: 'silent',
     external: Object.keys(JSON.parse(read(root, 'package.json')).dependencies).filter(
       (name) => name !== 'zod',
     ),
@@ -114,5 +129,5 @@ async function bundle(patches) {
     banner: { js: '"use strict"; const rebinders = new Map()' },
     plugins: [{ name: 'stand-ins', setup: ({ onLoad }) => onLoad({ filter: /\.ts$/ }, load) }],
   })
-  return join(root, Object.keys(metafile.outputs)[0])
+  return outfile
 }

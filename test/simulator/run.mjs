@@ -12,7 +12,7 @@ const usage = `Usage: npm run simulate -- [OPTION …]
   --defect NAME  put back a defect of past-defects.json, and stop at the first failure that is not expected
   --json         print the outcome as JSON
 
-Exit code: 0 if every failure is expected, 1 if not, 2 for a mistake in the command.`
+Exit code: 0 if every failure is expected, 1 if not, 2 if no story could be played.`
 
 const text = { type: 'string' }
 const flag = { type: 'boolean' }
@@ -66,40 +66,54 @@ function reachedText([topic, counts]) {
   ].join('\n')
 }
 
-async function main() {
-  const { values } = parseArgs({ options })
-  if (values.help) return console.log(usage)
-  const [series, threads, beganMs] = [seriesOf(values), numberOf(values, 'threads', 1, 64), Date.now()]
-  let seconds = 0
-  const onProgress = ({ played, failures }) => {
-    seconds = (Date.now() - beganMs) / 1000
-    const kinds = failures.filter(({ expected }) => !expected).length
-    if (!series.tells)
-      console.error(`Played ${played} of ${series.seeds.length}. Kinds of unexpected failures: ${kinds}.`)
-  }
-  if (!series.tells)
-    console.error(`Playing ${series.seeds.length} stories, at a few hundred a minute in each thread.`)
+/** Returns the whole story, with a mark after each line at which the judge objected. */
+const storyText = ({ lines, violations }) =>
+  lines
+    .flatMap((line, at) => [
+      line,
+      ...violations.filter(({ atLine }) => atLine === at + 1).map(({ rule }) => `!! ${rule}`),
+    ])
+    .join('\n')
+
+async function play(series, threads, values) {
+  const beganMs = Date.now()
+  const onProgress = (played) => console.error(`Played ${played} of ${series.seeds.length}.`)
   const outcome = await simulate(series, { threads, onProgress })
+  const seconds = (Date.now() - beganMs) / 1000
   const { played, failures, reached, told } = outcome
   const failed = new Set(failures.flatMap(({ expected, seeds }) => (expected ? [] : seeds))).size
   process.exitCode = failed === 0 ? 0 : 1
   if (values.json) return console.log(JSON.stringify({ ...outcome, seconds }))
+  const missed = failed === 0 && pastDefects.find(({ name }) => name === values.defect)
   const parts = [
-    ...(series.tells ? told.map(({ lines }) => lines.join('\n')) : Object.entries(reached).map(reachedText)),
+    ...(series.tells ? told.map(storyText) : Object.entries(reached).map(reachedText)),
     ...failures
       .toSorted((a, b) => Number(!a.expected) - Number(!b.expected))
       .map((one) => failureText(one, values)),
-    ...(series.tells
-      ? []
-      : [`${Math.round((60 * played) / seconds)} stories a minute. Threads: ${threads}.`]),
+    missed && `These seeds do not find the defect. Seed ${missed.seed} should.`,
+    !series.tells &&
+      `${Math.round((60 * played) / seconds)} stories a minute, including the start and any shrinking.`,
     `${played - failed} passed, ${failed} failed`,
   ]
-  return console.log(parts.join('\n\n'))
+  return console.log(parts.filter(Boolean).join('\n\n'))
 }
 
+function readCommand() {
+  try {
+    const { values } = parseArgs({ options })
+    return { values, series: seriesOf(values), threads: numberOf(values, 'threads', 1, 64) }
+  } catch (error) {
+    throw new Error(`${error.message}\nFor the options, run: npm run simulate -- --help`, { cause: error })
+  }
+}
+
+// Without a handler, an interrupt would leave the bundle behind.
+process.once('SIGINT', () => process.exit(130))
 try {
-  await main()
+  const { values, series, threads } = readCommand()
+  if (values.help) console.log(usage)
+  else await play(series, threads, values)
 } catch (error) {
-  console.error(`${error.message}\nFor the options, run: npm run simulate -- --help`)
+  console.error(error.message)
   process.exitCode = 2
 }

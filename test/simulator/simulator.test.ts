@@ -1,14 +1,13 @@
 import { beforeAll, expect, test } from '@jest/globals'
-import { knownDefects } from './expected.ts'
+import { knownDefects, lastFixedSeed } from './expected.ts'
 import { seedsFrom, simulate } from './launch.mjs'
 import { type Outcome, unexpectedIn } from './series.ts'
 
-const fixedSeeds = seedsFrom(1, 1000)
 const told = [15, 182, 352]
 let outcome: Outcome
 
 beforeAll(async () => {
-  outcome = await simulate({ seeds: fixedSeeds })
+  outcome = await simulate({ seeds: seedsFrom(1, lastFixedSeed) })
 })
 
 test('1,000 stories break no rule, other than by known defects', () => {
@@ -16,16 +15,15 @@ test('1,000 stories break no rule, other than by known defects', () => {
   expect(outcome.played).toBe(1000)
 })
 
-test.each(knownDefects)('a known defect shows in $stories stories: $says', ({ says, seed, stories }) => {
-  const seeds = new Set(outcome.failures.flatMap((one) => (one.expected === says ? one.seeds : [])))
-  expect(seeds.size).toBe(stories)
-  if (fixedSeeds.includes(seed)) expect(seeds).toContain(seed)
+test.each(knownDefects)('a known defect still shows in all its fixed seeds: $says', ({ says, seeds }) => {
+  const showing = outcome.failures.flatMap((one) => (one.expected === says ? one.seeds : []))
+  expect(new Set(showing)).toEqual(new Set(seeds.filter((seed) => seed <= lastFixedSeed)))
 })
 
 test('the stories reach every source, every kind of claim and the main procedures', () => {
   const { sources = {}, claims = {}, runbooks = {} } = outcome.reached
   expect(Object.entries({ ...sources, ...claims }).filter(([, count]) => count === 0)).toEqual([])
-  expect(Object.keys(runbooks)).toEqual(
+  expect(Object.keys(runbooks).filter((name) => runbooks[name])).toEqual(
     expect.arrayContaining([
       'etcd-migrate-node',
       'etcd-replace-member',
@@ -45,6 +43,7 @@ test('a failure replays from its seed alone, and shrinks', async () => {
   expect(again.failures.find(({ signature }) => signature.includes('no-manifest'))?.lines).toEqual([
     expect.stringMatching(/^Members: 3, .* Spares: 0\./),
     expect.stringMatching(/^The operator runs etcd-restore-over /),
+    expect.stringMatching(/^ {2}It asks: /),
     expect.stringMatching(/^The judge: .* A manifest lies beside it\.$/),
   ])
 })

@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { installClock } from './clock.ts'
 import { reached } from './coverage.ts'
 import { knownDefectOf } from './expected.ts'
-import { signatureOf } from './judge/violation.ts'
+import { signatureOf, verdictOf } from './judge/violation.ts'
 import { startWorker } from './seams/worker.ts'
 import type { Failure, Outcome, Series } from './series.ts'
 import { installSignals } from './signals.ts'
@@ -13,11 +13,16 @@ import type { Story } from './story/story.ts'
 
 /** Plays one series in a thread of its own. */
 
+const progressStep = 50
+
+// oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
+const tell = (message: { more: number } | { outcome: Outcome }) => parentPort?.postMessage(message)
+
 function failuresIn({ violations, lines }: Played, seed: number): readonly Failure[] {
   return violations.map((one) => {
     const signature = signatureOf(one)
-    const story = [...lines.slice(0, one.atLine), `The judge: ${one.text}`]
-    return { signature, expected: knownDefectOf(signature)?.says, seeds: [seed], lines: story }
+    const story = [...lines.slice(0, one.atLine), verdictOf(one)]
+    return { signature, expected: knownDefectOf(signature, seed)?.says, seeds: [seed], lines: story }
   })
 }
 
@@ -51,6 +56,7 @@ async function playSeries({
     const own = failuresIn(course, seed)
     failures.push(...own)
     played++
+    if (played % progressStep === 0) tell({ more: progressStep })
     if (tells) told.push({ story, ...course })
     if (stopsEarly && own.some(({ expected }) => !expected)) break
   }
@@ -58,5 +64,4 @@ async function playSeries({
   return { played, failures, reached, told }
 }
 
-// oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
-void playSeries(workerData as Series).then((outcome) => parentPort?.postMessage(outcome))
+void playSeries(workerData as Series).then((outcome) => tell({ outcome }))

@@ -14,6 +14,7 @@ export const rules = {
   'false-alarm': 'Honesty: a healthy cluster gets urgent advice.',
   'false-all-clear': 'Progress: nothing is urgent, but the cluster is not healthy.',
   circle: 'Progress: the advice goes in a circle, or does not end.',
+  'advice-fails': 'Progress: the advised run fails, although nothing is in its way.',
   'dead-end': 'Progress: the advice is no command, and no true statement of what a person must do.',
   crash: 'An action fails unexpectedly, or the simulator cannot go on.',
 }
@@ -42,3 +43,5 @@ export interface Violation {
 
 export const signatureOf = ({ rule, cause, circumstance }: Violation): string =>
   `${rule}: ${cause}${circumstance ? `, ${circumstance}` : ''}`
+
+export const verdictOf = ({ rule, text }: Violation): string => `The judge: ${rules[rule]} Evidence: ${text}`

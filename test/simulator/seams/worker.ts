@@ -15,6 +15,9 @@ import { readInventory } from '../../../dsl/inventory/inventory-file.ts'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { Values } from '../../../dsl/util/json.ts'
 import { readYaml } from '../../../dsl/yaml/read-yaml.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
+import { compiledOnce } from '../../../worker/runbooks/compiled-once.ts'
+import { reached } from '../coverage.ts'
 import { ownRunbooks, readRunbooks } from '../../../worker/runbooks/runbooks.ts'
 import type { WorkerParts } from '../../../worker/parts.ts'
 import type { Patch } from '../series.ts'
@@ -120,6 +123,18 @@ export async function startWorker(patches: readonly Patch[]): Promise<void> {
       text: own.reduce((text, { find, replace }) => text.split(find).join(replace), source.text),
     }
   })
+  const compile: typeof compiledOnce = standIn(compiledOnce, (...given) => {
+    try {
+      return compile(...given)
+    } catch (error) {
+      stage.gaps.push(new Error(`The runbook ${given[0]} does not compile:\n${messageOf(error)}`))
+      throw error
+    }
+  })
+  for (const { file } of sources) {
+    const [, name] = /(?:^|runbooks\/)(etcd-[\w-]+)\.yaml$/.exec(file) ?? []
+    if (name) reached.runbooks[name] = 0
+  }
   standIn(readRunbooks, async () => sources)
   requireLockLeases(environment)
   // An edit parses the same few inventories over and over.

@@ -31,7 +31,12 @@ export async function followOnce(session: Session, survey: Survey): Promise<'fol
   const work = next.kind === 'person' && (await doManualWork(session, survey))
   if (work) return work
   if (next.command === '') return 'stuck'
-  await session.run(next.runbook, next.inputs)
+  const end = await session.run(next.runbook, next.inputs)
+  const isCalm =
+    session.isUntroubled && world.hosts.every(({ isOn, obstacles }) => isOn && obstacles.size === 0)
+  // The advice to start members says what to do if that fails.
+  if (end.kind !== 'done' && isCalm && !next.text.includes('If that fails'))
+    judge.report('advice-fails', `${survey.findings[0]?.code} and ${next.runbook}`, next.text)
   return 'followed'
 }
 

@@ -154,7 +154,7 @@ async function tell(session: Session): Promise<void> {
   const { story, world } = session
   const { size, spares, version, backups } = story
   session.lines.push(
-    `Members: ${size}, with etcd ${version}. Spares: ${spares}. Clients write between all events.`,
+    `Members: ${size}, with etcd ${version}. Spares: ${spares}. Between the events, clients write a key wROUND/HOST through each host.`,
   )
   settle(world)
   session.write()
@@ -183,8 +183,12 @@ export async function play(story: Story): Promise<Played> {
   await inSimulatedTime(() => tell(session)).catch((error: unknown) => {
     judge.report('crash', 'the simulator', (error instanceof Error && error.stack) || messageOf(error))
   })
-  for (const { message, stack = '' } of stage.gaps)
-    judge.report('crash', message.replace(/[\d/].*/s, '…'), stack)
+  // Whatever else went wrong may follow from a gap in the model.
+  const [gap] = stage.gaps
+  if (gap) {
+    judge.violations.length = 0
+    judge.report('crash', gap.message.replace(/[\d/\n].*/s, '…'), gap.stack?.replace(/ \(\S+\)$/gm, '') ?? '')
+  }
   const served = processesOf(world)
     .filter(serves)
     .map(({ host, data }) => {

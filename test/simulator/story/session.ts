@@ -39,6 +39,7 @@ export class Session {
   readonly story: Story
   #troubles: readonly Trouble[] = []
   #answers: number[] = []
+  #isCareless = false
   #moment = 0
   #rounds = 0
 
@@ -53,7 +54,12 @@ export class Session {
   begin({ troubles, answers }: Pick<Task, 'troubles' | 'answers'>): void {
     this.#troubles = troubles
     this.#answers = [...answers]
+    this.#isCareless = answers.length > 0
     this.#moment = 0
+  }
+
+  get isUntroubled(): boolean {
+    return this.#troubles.length === 0 && !this.#isCareless
   }
 
   sceneAround(index: number): Scene {
@@ -251,7 +257,6 @@ export class Session {
     const { judge } = this
     if (++run.questions > 30) throw new Error(`${run.runbook} does not stop asking: ${failure.message}`)
     const source = approval?.consequences?.find(({ code = '' }) => sources.includes(code))?.code
-    const covers = approval && judgeQuestion(judge, approval, run.runbook, !run.isAdvised)
     const clusters = new Set(this.judge.writes.map(({ clusterId }) => clusterId))
     if (source) {
       reach('sources', source)
@@ -263,6 +268,7 @@ export class Session {
         `  It asks: ${(approval.brief ?? approval.message).replace(/\\(.)/g, '$1').replace(/\s+/g, ' ')}`,
       )
     else this.lines.push(`  "${failure.summary}" fails: ${failure.message}`)
+    const covers = approval && judgeQuestion(judge, approval, run.runbook, !run.isAdvised)
     this.#nextMoment(run, 'the answer')
     const careful = (['approve', 'retry', 'rollback', 'skip', 'abort'] as const).filter((kind) =>
       kind === 'retry' && failure.code
