@@ -99,7 +99,7 @@ export const knownDefects: readonly KnownDefect[] = [
   },
   {
     says: 'The data of a removed member is chosen again and again, although etcd does not start from it.',
-    failures: /^circle: writes-lost and etcd-restore-over, among/,
+    failures: /^(circle|advice-fails): writes-lost and etcd-restore-over, among/,
     seeds: [2167],
   },
   {

@@ -52,7 +52,7 @@ function failureText({ signature, expected, seeds, lines }, { seed, defect }) {
   const replay = `  Replay: npm run simulate -- --seed ${seeds[0]}${defect ? ` --defect ${defect}` : ''}`
   return [
     title,
-    expected ? `  ${expected}` : replay,
+    expected ? `  Listed in test/simulator/expected.ts: ${expected}` : replay,
     ...(expected && !seed ? [] : ['  Shrunk:', indented(lines)]),
   ].join('\n')
 }

@@ -186,7 +186,11 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
     judge.report('false-alarm', first.code, next.text)
   const visible = leaders.filter(({ host }) => host.obstacles.size === 0)
   if (visible.length > 1 && !urgent.some(({ code }) => ofSplit.has(code)))
-    judge.report('split', `an inspection that begins with ${first?.code ?? 'nothing urgent'}`, next.text)
+    judge.report(
+      'split',
+      `an inspection that begins with ${first?.code ?? 'nothing urgent'}`,
+      `The leaders on ${visible.map(({ host }) => host.name).join(' and ')} both accept writes. The advice is only: ${next.text}`,
+    )
   const isSaidLost = findings.some(
     ({ code, evidence }) => code.startsWith('quorum-') && !evidence.some(({ fact }) => fact === 'why'),
   )

@@ -31,7 +31,9 @@ export const stage = {
 export function outsideModel(what: string): never {
   const { stackTraceLimit } = Error
   Error.stackTraceLimit = 8
-  const gap = new Error(`The simulator has no stand-in for ${what} (see "The model" in its docs)`)
+  const gap = new Error(
+    `The simulator has no stand-in for ${what} (see "The model" in docs/development/simulator.md)`,
+  )
   Error.stackTraceLimit = stackTraceLimit
   stage.gaps.push(gap)
   throw gap

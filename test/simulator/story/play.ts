@@ -184,11 +184,9 @@ export async function play(story: Story): Promise<Played> {
     judge.report('crash', 'the simulator', (error instanceof Error && error.stack) || messageOf(error))
   })
   // Whatever else went wrong may follow from a gap in the model.
-  const [gap] = stage.gaps
-  if (gap) {
-    judge.violations.length = 0
-    judge.report('crash', gap.message.replace(/[\d/\n].*/s, '…'), gap.stack?.replace(/ \(\S+\)$/gm, '') ?? '')
-  }
+  if (stage.gaps.length > 0) judge.violations.length = 0
+  for (const { message, stack = '' } of stage.gaps)
+    judge.report('crash', message.replace(/( \(|[\d/\n]).*/s, '…'), stack.replace(/ \(\S+\)$/gm, ''))
   const served = processesOf(world)
     .filter(serves)
     .map(({ host, data }) => {
