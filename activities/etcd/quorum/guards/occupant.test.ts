@@ -184,6 +184,7 @@ test.each<[string, readonly string[] | undefined, 'yes' | 'unknown', boolean]>([
   ["only this cluster's hosts", ['10.0.0.1', '10.0.0.2'], 'yes', true],
   ['another host', ['10.0.0.1', '10.0.0.7'], 'yes', false],
   ['nothing', undefined, 'yes', false],
+  ['no members', [], 'yes', false],
   ["only this cluster's hosts, beside a quorum that is unknown", ['10.0.0.1'], 'unknown', false],
 ])(
   'a silent etcd of another cluster whose peer port lists %s',

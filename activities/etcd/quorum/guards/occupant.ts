@@ -117,7 +117,8 @@ export async function isOwnSilentStray(
   const expected = views.some(({ healthy, peerHost, host }) => !healthy && host === name && peerHost === name)
   if (quorumLives !== 'yes' || !expected || answers) return false
   const members = await readPeerMembership(remote, layout)
-  return members?.every((one) => hostOfPeer(cluster, one) !== undefined) ?? false
+  if (members === undefined || members.length === 0) return false
+  return members.every((one) => hostOfPeer(cluster, one) !== undefined)
 }
 
 /**
