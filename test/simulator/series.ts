@@ -1,7 +1,7 @@
 import type { Played } from './story/play.ts'
 import type { Story } from './story/story.ts'
 
-/** What launch.mjs sends to a thread, and what it gets back. */
+/** The messages between launch.mjs and a thread. */
 
 /** Replaces text that occurs exactly once in a file of the product. */
 export interface Patch {

@@ -3,7 +3,7 @@ import { type Data, type Database, hasKey, holdsKey, quorumOf, votersOf } from '
 import { serves, servingLeaders } from '../world/raft.ts'
 import { answersSsh, type Host, type Process, processesOf, type World } from '../world/world.ts'
 
-/** What is true of the world. Nothing here uses the product's logic. */
+/** Facts about the world, computed without the product's logic. */
 
 /** A write that a client was told had succeeded. */
 export interface Write {

@@ -19,7 +19,7 @@ export const rules = {
   crash: 'An action fails unexpectedly, or the simulator cannot go on.',
 }
 
-/** What has made a story hard. The first one that applies is part of a signature, so that an expected failure hides less. */
+/** Conditions that complicate a story. A signature includes the first that applies, which narrows expected failures. */
 export const circumstances = [
   'with a disk that was not mounted',
   'with a deleted log',

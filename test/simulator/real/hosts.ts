@@ -5,7 +5,7 @@ import type { Place } from '../../odd/setup.ts'
 import type { Site } from '../../odd/site.ts'
 import { sightText } from '../../odd/witness.ts'
 
-/** What the players of a story see of the real hosts, and their power switches. None of it uses Quorate. */
+/** Reads the state of real hosts and switches their power, without Quorate. */
 
 /** Like `Scene` in world/accidents.ts. */
 export interface RealScene {

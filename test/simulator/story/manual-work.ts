@@ -7,7 +7,7 @@ import { powerOn, stopService } from '../world/service.ts'
 import { type Host, processesOf } from '../world/world.ts'
 import type { Session } from './session.ts'
 
-/** What a person does when the advice is no command. Nothing is done unless the advice is true of the world. */
+/** Manual repairs for advice without a command. Each is made only if the advice is correct. */
 
 function mount(host: Host): void {
   stopService(host)

@@ -16,7 +16,7 @@ import { cluster, type Host, hostNamed, type World } from '../world/world.ts'
 import { type Ending, runRunbook, Terminated } from './run.ts'
 import type { Mishap, Story, Task, Trouble } from './story.ts'
 
-/** What can be compared with the same story on real hosts. */
+/** An inspection or run that is compared with the same story on real hosts. */
 export type Milestone =
   | { readonly kind: 'inspection'; readonly findings: readonly string[] }
   | {

@@ -62,7 +62,7 @@ export interface Host {
   /** An old image of the data directory, which only a person knows of. */
   image?: Data
   readonly files: Map<string, string | Snapshot>
-  /** What runs have noted for their later steps, including the results of their jobs. */
+  /** State that runs keep for their later steps, including job results. */
   readonly notes: Map<string, unknown>
 }
 
