@@ -1,4 +1,4 @@
-import type { KeyspaceHash } from './answers.ts'
+import type { EndpointStatus, KeyspaceHash } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { EtcdCluster } from './cluster.ts'
 import { asEtcdError } from './errors.ts'
@@ -42,8 +42,8 @@ export const notCompared: HashVerdict = {
 }
 
 /**
- * Queries the voting members for their keyspace hash at a revision that they have all reached. Retries if a
- * compaction happens between the calls.
+ * Queries the voting members for their keyspace hash at a revision that they have all reached, or at their own if
+ * those cannot converge. Retries if a compaction happens between the calls.
  */
 export async function compareHashes(
   etcd: EtcdCluster,
@@ -67,16 +67,20 @@ async function hashesNow(
   let revision = 0
   let failure = ''
   try {
-    const statuses = await Promise.all(holders.map(({ host }) => etcd.endpoint(host).status(options)))
+    const readStatuses = () => Promise.all(holders.map(({ host }) => etcd.endpoint(host).status(options)))
+    const statuses = await readStatuses()
+    // A status is not atomic, so a difference counts only if a second one has the same figures.
+    const areApart =
+      haveOtherRevisions(statuses) && positionsOf(await readStatuses()) === positionsOf(statuses)
     revision = Math.min(...statuses.map((status) => status.revision))
     // One member at a time, because a member accepts no writes while it reads its whole store
     // (docs/explanation/safety.md).
     for (const [at, { member, host }] of holders.entries()) {
-      const { dbSizeBytes = 0, version = '' } = statuses[at] ?? {}
+      const { dbSizeBytes = 0, version = '', revision: own = 0 } = statuses[at] ?? {}
       onMember?.(member, at)
       try {
-        const hash = await hashAt(etcd.endpoint(host), revision, { dbSizeBytes, ...options })
-        hashes.push({ ...hash, member, version })
+        const hash = await hashAt(etcd.endpoint(host), areApart ? own : revision, { dbSizeBytes, ...options })
+        hashes.push({ ...hash, member, version, ...(areApart && { hashRevision: 0 }) })
       } catch (error) {
         failure ||= `${member} did not return its hash: ${messageOf(error)}`
       }
@@ -89,6 +93,17 @@ async function hashesNow(
     ? verdict
     : { ...verdict, outcome: 'unknown', why: failure }
 }
+
+/** True if no member lags behind the leader, and yet their revisions differ. A hash at the lowest one hides that. */
+function haveOtherRevisions(statuses: readonly EndpointStatus[]): boolean {
+  const leader = statuses.find((one) => one.leader === one.memberId)
+  const isCurrent = (one: EndpointStatus) =>
+    one.leader === leader?.memberId && one.appliedIndex === one.raftIndex && one.raftIndex >= leader.raftIndex
+  return statuses.every(isCurrent) && new Set(statuses.map(({ revision }) => revision)).size > 1
+}
+
+const positionsOf = (statuses: readonly EndpointStatus[]): string =>
+  statuses.map(({ raftIndex, appliedIndex, revision }) => `${raftIndex} ${appliedIndex} ${revision}`).join()
 
 const messageOf = (error: unknown): string => asEtcdError(error).message.replace(/\.$/, '')
 
