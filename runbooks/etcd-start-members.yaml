@@ -53,8 +53,8 @@ checks:
           ${{ vars.hosts.map(h, h.memberId == '' || h.memberId != steps.before.etcd.byName[h.member].id, h.host)
           .join(', ') }} does not have its member's data. ${{ steps.before.advice[0] }}
       - that: >-
-          !steps.before.history.copies.exists(c,
-          c.kind == "member" && !(c.place in ["same", "behind"]) && vars.hosts.exists(h, h.host == c.host))
+          !steps.before.history.copies.exists(c, c.kind == "member" && vars.hosts.exists(h, h.host == c.host) &&
+          (c.place in ["ahead", "diverged"] || c.place == "unknown" && steps.before.history.copies.exists(l, l.lost)))
         else: The cluster could overwrite writes that only a stopped member has. ${{ steps.before.advice[0] }}
       - that: inputs.liftFence || vars.fenced.size() == 0
         else: >-

@@ -19,6 +19,7 @@ const served = { clusterId: 'a', revision: 100, term: 5 }
 
 test.each<[string, Partial<CopyEvidence>, string, string]>([
   ['nothing is known', {}, 'behind', 'unknown'],
+  ['a log that could not be read', { revision: 50, unread: 'No.' }, 'unknown', 'unknown'],
   ['a lower revision', { revision: 50 }, 'behind', 'unknown'],
   ['the same hash at the same revision', { revision: 100, hash: 'same' }, 'same', 'same'],
   ['the same hash under another ID', { clusterId: 'b', revision: 50, hash: 'same' }, 'behind', 'behind'],

@@ -1,6 +1,7 @@
 import { attempt } from '../../../common/failure.ts'
 import type { Backups } from '../snapshots/store.ts'
 import type { EtcdHost } from '../../access/host/etcd-host.ts'
+import { readDatabase } from '../../access/database/read-database.ts'
 import { readWalSegment } from '../../access/host/wal-end.ts'
 import { copyOf, memberKey, type PlacedCopy } from './copy.ts'
 import { lineageIn } from './expected.ts'
@@ -19,17 +20,31 @@ export interface HostData extends CopyEvidence {
   readonly commit?: number | undefined
 }
 
-/** Adds the evidence of a directory's log, if it and the log of any of the serving members can be read. */
+/** Adds the evidence of a directory's log, compared with that of the first serving member that can be read. */
 export async function withLogEvidence(serving: readonly EtcdHost[], data: HostData): Promise<HostData> {
   const { context } = serving[0] ?? {}
   if (data.wal === '' || !context) return data
   const own = await attempt(() => readWalSegment(context.host(data.host), data.wal, context.signal))
-  if ('why' in own) return data
+  if ('why' in own) return { ...data, unread: own.why }
+  let unread
   for (const host of serving) {
     const read = await attempt(() => compareWithServed(host, committedTo(own.value, data.commit)))
     if ('value' in read) return { ...data, ...read.value }
+    unread ??= read.why
   }
-  return data
+  return { ...data, unread }
+}
+
+/** Adds the revision of a stopped member's database. Without a log, nothing else can show that it has more writes. */
+export async function withRevision(
+  { remote: host, layout, context }: EtcdHost,
+  data: HostData,
+): Promise<HostData> {
+  // The read makes a temporary copy, which a plan must not. The run itself asks if it finds more.
+  if (context.isReadOnly) return data
+  const read = await attempt(() => readDatabase({ host, layout, path: data.path }))
+  if ('why' in read) return { ...data, unread: read.why }
+  return 'damage' in read.value ? data : { ...data, revision: read.value.revision }
 }
 
 /** True if an operator has accepted the loss of the writes that only this member's data has. */

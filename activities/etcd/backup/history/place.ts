@@ -17,13 +17,16 @@ export interface CopyEvidence extends HistoryPoint {
   readonly hash?: 'same' | 'different' | undefined
   /** Its committed entries, compared with the log of the served data. */
   readonly log?: LogComparison | undefined
+  /** The error, if that comparison failed. */
+  readonly unread?: string | undefined
   /** True if the cluster was later seen at a lower revision or term. */
   readonly wasUndone?: boolean | undefined
 }
 
 /**
  * Places a copy in the history of the served data, which must have been read after the copy. `isInDoubt` means that the
- * cluster is known to have lost other writes. Otherwise, a copy is behind unless there is evidence against that.
+ * cluster is known to have lost other writes. Otherwise, a copy is behind unless there is evidence against that,
+ * or the evidence could not be read.
  *
  * Equal IDs prove nothing, because members that start empty derive the same IDs from their configuration again.
  * Source: etcd 3.6, `computeMemberID` and `genID` in server/etcdserver/api/membership.
@@ -38,7 +41,7 @@ export function positionInHistory(copy: CopyEvidence, served: HistoryPoint, isIn
   if (hash === 'different' || copy.wasUndone) return 'diverged'
   if (log) return contained
   if (exceeds(copy.term, served.term)) return 'diverged'
-  return isInDoubt ? 'unknown' : contained
+  return isInDoubt || copy.unread ? 'unknown' : contained
 }
 
 /** True if both numbers are known and the first is greater. */

@@ -17,7 +17,7 @@ import { backupLocations } from '../../backup/snapshots/destinations.ts'
 import { findLostBackups } from '../../backup/history/lost-backups.ts'
 import { withLogEvidence } from '../../backup/history/member-data.ts'
 import { positionInHistory } from '../../backup/history/place.ts'
-import { servingHost } from '../../backup/history/served.ts'
+import { servingHosts } from '../../backup/history/served.ts'
 
 /**
  * Finds the leftovers on a cluster's hosts and determines which are still needed. Throws if the audit log cannot be
@@ -53,9 +53,9 @@ export async function findLeftovers(context: ActionContext, clusterName: string,
   )
   const read = hosts.flatMap((host) => ('value' in host ? [{ name: host.name, ...host.value }] : []))
   const listed = read.flatMap(({ found }) => found)
-  const serving = live.healthy ? servingHost({ context, cluster }, seen) : undefined
+  const serving = live.healthy ? servingHosts({ context, cluster }, seen) : []
   const [all, backups] = await Promise.all([
-    serving ? withPlaces(serving, listed, live) : listed,
+    withPlaces(serving, listed, live),
     findOldBackups({ context, cluster }, live),
   ])
   return {
@@ -69,14 +69,15 @@ export async function findLeftovers(context: ActionContext, clusterName: string,
 
 /** Places the directories that have the live cluster's IDs, because a cluster that started again has the same ones. */
 async function withPlaces<Facts extends LeftoverFacts>(
-  serving: EtcdHost,
+  serving: readonly EtcdHost[],
   all: readonly Facts[],
   live: LiveCluster,
 ) {
-  if (!all.some((one) => isContinued(one, live))) return all
-  const { context, cluster } = serving
+  const [first] = serving
+  if (!first || !all.some((one) => isContinued(one, live))) return all
+  const { context, cluster } = first
   const found = await findBackups(context, cluster.name, backupLocations(cluster, context))
-  const { served, lost } = await findLostBackups(serving, found)
+  const { served, lost } = await findLostBackups(first, found)
   const placed: Facts[] = []
   for (const one of all) {
     const { host, path, holds } = one
@@ -86,7 +87,7 @@ async function withPlaces<Facts extends LeftoverFacts>(
       data
         ? {
             ...one,
-            place: positionInHistory(await withLogEvidence([serving], data), served, lost.length > 0),
+            place: positionInHistory(await withLogEvidence(serving, data), served, lost.length > 0),
           }
         : one,
     )

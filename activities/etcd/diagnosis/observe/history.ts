@@ -12,7 +12,13 @@ import {
 import { expectedBackups, lineageIn } from '../../backup/history/expected.ts'
 import { lostObservation, readLastObservation } from '../../backup/history/last-observation.ts'
 import { findLostBackups, lostAmong } from '../../backup/history/lost-backups.ts'
-import { type HostData, isGivenUp, placeMember, withLogEvidence } from '../../backup/history/member-data.ts'
+import {
+  type HostData,
+  isGivenUp,
+  placeMember,
+  withLogEvidence,
+  withRevision,
+} from '../../backup/history/member-data.ts'
 import { servingHost, servingHosts } from '../../backup/history/served.ts'
 import { type ClusterScope, type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { readWalSegment, type WalSegment } from '../../access/host/wal-end.ts'
@@ -86,7 +92,8 @@ const markUnstartable = (hosts: readonly ObservedHost[]): readonly ObservedHost[
 
 function dataOn({ host, path, wal, status, database, memberId, clusterId }: ObservedHost): HostData {
   const ids = { memberId: status?.memberId ?? memberId, clusterId: status?.clusterId ?? clusterId }
-  return { host, path, wal, ...ids, revision: (status ?? database)?.revision, commit: status?.raftIndex }
+  const position = { revision: (status ?? database)?.revision, commit: status?.raftIndex }
+  return { host, path, wal: memberId === '' ? '' : wal, ...ids, ...position }
 }
 
 const byRevision = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
@@ -101,6 +108,30 @@ interface Sources {
   readonly unknown: string[]
 }
 
+/** Reads the data that the served data may not continue: all that does not belong to a healthy member. */
+async function readSuspects(serving: EtcdHost, { hosts, etcd }: Pick<Observation, 'hosts' | 'etcd'>) {
+  // A member that was added or moved by hand can be the only one that still has the cluster's writes.
+  const spares = hosts.filter(
+    (one) => one.member === '' && !one.leftOut && one.clusterId === etcd.clusterId && one.memberId !== '',
+  )
+  const suspects: HostData[] = []
+  // One at a time, because each comparison holds two segments in memory.
+  for (const one of [...byRevision(hosts), ...spares])
+    if (one.host !== serving.name && !etcd.byName[one.member]?.healthy)
+      suspects.push(await withLogEvidence(etcd.split ? [serving] : servingHosts(serving, etcd), dataOn(one)))
+  for (const one of hosts.filter(
+    ({ data, memberId, open }) => data === 'there' && memberId === '' && open === 'no',
+  )) {
+    const ids = { clusterId: etcd.clusterId, memberId: etcd.byName[one.member]?.id ?? '' }
+    const target = etcdHost({ cluster: serving.cluster, host: one.host }, serving.context)
+    if (ids.memberId === '' || one.walElsewhere !== '') continue
+    const data = await withRevision(target, { ...dataOn(one), ...ids })
+    // An etcd that fails to join leaves an empty database behind.
+    if (data.unread ?? data.revision) suspects.push(data)
+  }
+  return suspects
+}
+
 async function whileServing(
   serving: EtcdHost,
   { hosts, etcd, at }: Observation,
@@ -110,11 +141,9 @@ async function whileServing(
     unknown.push(`Could not read the last inspection from the audit log: ${messageOf(error)}`)
     return undefined
   })
-  const suspects: HostData[] = []
-  // One at a time, because each comparison holds two segments in memory.
-  for (const one of byRevision(hosts))
-    if (one.host !== serving.name && !etcd.byName[one.member]?.healthy)
-      suspects.push(await withLogEvidence(etcd.split ? [serving] : servingHosts(serving, etcd), dataOn(one)))
+  const suspects = await readSuspects(serving, { hosts, etcd })
+  for (const { host, unread } of suspects)
+    if (unread) unknown.push(`Could not compare the data on ${host} with the served data: ${unread}`)
   const { served, lost, ...backups } = await findLostBackups(serving, found, () => hash)
   unknown.push(...backups.unknown)
   const { id: timeline = '', fromMs = 0 } = lineageIn(found, served.clusterId).eras[0] ?? {}

@@ -15,7 +15,7 @@ import { findBackups } from '../../backup/snapshots/store.ts'
 import { backupLocations } from '../../backup/snapshots/destinations.ts'
 import { copyText } from '../../backup/history/copy.ts'
 import { findLostBackups } from '../../backup/history/lost-backups.ts'
-import { isGivenUp, placeMember, withLogEvidence } from '../../backup/history/member-data.ts'
+import { isGivenUp, placeMember, withLogEvidence, withRevision } from '../../backup/history/member-data.ts'
 import { hasOwnWrites } from '../../backup/history/place.ts'
 import { servingHost, servingHosts } from '../../backup/history/served.ts'
 import { inspectCurrentMembers, inspectWithData } from '../../quorum/status/as-it-is.ts'
@@ -120,19 +120,25 @@ async function examineHistory(
   const [serving, view] = [servingHost(target, seen), seen.byName[member]]
   if (!serving || !view || view.healthy) return none
   const places = backupLocations(cluster, context).filter((one) => one.host !== host || isReachable)
+  const own = {
+    host,
+    path: layout.dataDir,
+    wal: directory?.identity || directory?.unreadable ? directory.log : '',
+    ...(directory?.identity ?? { clusterId: seen.clusterId, memberId: view.id }),
+    ...(view.reachable && { revision: view.revision, commit: view.raftIndex }),
+  }
   const [found, data] = await Promise.all([
     findBackups(context, cluster.name, places),
-    withLogEvidence(servingHosts(target, seen), {
-      host,
-      path: layout.dataDir,
-      wal: directory?.log ?? '',
-      ...(directory?.identity ?? { clusterId: seen.clusterId, memberId: view.id }),
-      ...(view.reachable && { revision: view.revision, commit: view.raftIndex }),
-    }),
+    own.wal === '' && directory?.open === 'no'
+      ? withRevision(target, own)
+      : withLogEvidence(servingHosts(target, seen), own),
   ])
   const { served, lost } = await findLostBackups(serving, found)
   const copy = placeMember(data, served, lost)
-  const doubt = `${cluster.name} has lost committed writes, and ${copyText(copy)} could not be compared with it.`
+  const doubt =
+    lost.length > 0
+      ? `${cluster.name} has lost committed writes, and ${copyText(copy)} could not be compared with it.`
+      : `Could not compare ${copyText(copy)} with ${cluster.name}: ${data.unread}`
   const text = hasOwnWrites(copy) ? `${cluster.name} does not continue ${copyText(copy)}.` : ''
   return { text: copy.place === 'unknown' ? doubt : text, isAccepted: isGivenUp(found, served, data) }
 }
