@@ -38,4 +38,14 @@ export const ofHistory = {
           'The cluster has had more writes since then, and the two histories cannot be merged. Decide which to keep.',
       ),
   ),
+  'history-unchecked': message(
+    'The cluster has a new ID, and the host that would have the record of a restore cannot be reached.',
+    ({
+      cluster,
+      host,
+      served,
+      older,
+    }: Record<'cluster' | 'host' | 'served', string> & { older: readonly string[] }) =>
+      `Could not determine whether ${cluster} has lost writes. It serves ${served}, which has a different cluster ID from ${older.join(' and ')}. A restore would explain that, but its record on ${host} cannot be read. Make ${host} reachable over SSH and inspect again.`,
+  ),
 }

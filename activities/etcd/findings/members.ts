@@ -87,9 +87,17 @@ export const ofDownMembers = {
   ),
   'member-data-foreign': message(
     'The data directory belongs to another member.',
-    ({ member, host, id, expected, detail }: OnHost & Hint & { id: string; expected: string }) =>
+    ({
+      member,
+      host,
+      id,
+      expected,
+      detail,
+      byHand,
+    }: OnHost & Hint & { id: string; expected: string; byHand: boolean }) =>
       sentences(
-        `${member} is not responding, and ${host} has the data of another member (${id}, not ${expected}). Do not start it.`,
+        `${member} is not responding, and ${host} has the data of another member (${id}, not ${expected}).`,
+        byHand ? 'Stop etcd there, and move that data directory aside.' : 'Do not start it.',
         detail,
       ),
   ),
@@ -157,8 +165,12 @@ export const ofMembership = {
   ),
   'member-wal-deleted': message(
     'The write-ahead log of a running member was deleted.',
-    ({ member }: OnHost) =>
-      `The write-ahead log of ${member} was deleted while the member was running, so the log will be lost when etcd exits. Do not restart the member.`,
+    ({ member, needsSpare }: OnHost & { needsSpare: boolean }) =>
+      sentences(
+        `The write-ahead log of ${member} was deleted while the member was running, so the log will be lost when etcd exits. Do not restart the member.`,
+        needsSpare &&
+          'The quorum needs it until it is replaced on another host, so run etcd-backup now, add a spare to the inventory and inspect again.',
+      ),
   ),
   'member-running-fenced': message(
     'A member is running but fenced, which would prevent its next start.',
@@ -199,7 +211,7 @@ export const ofMembership = {
   'member-cloned': message(
     "A member was started with a copy of another member's data, and has overwritten that member's name in the member list.",
     ({ member, host, copy }: OnHost & { copy: string | undefined }) =>
-      `The entry of ${member} in the member list has another member's name, as happens when that member starts with a copy of its data.${copy ? ` ${copy} has such a copy, so stop etcd there.` : ''} Restart etcd on ${host} under the name ${member}, which corrects the entry but can interrupt quorum. Then inspect again.`,
+      `The entry of ${member || `the member on ${host}`} in the member list has another member's name, as happens when that member starts with a copy of its data.${copy ? ` ${copy} has such a copy, so stop etcd there.` : ''} Restart etcd on ${host} under ${member ? `the name ${member}` : 'its own name'}, which corrects the entry but can interrupt quorum. Then inspect again.`,
   ),
   'member-on-other-host': message(
     'The peer URL of a member does not point to its host in the inventory.',

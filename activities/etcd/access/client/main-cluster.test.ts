@@ -25,6 +25,7 @@ test.each<[situation: string, claims: string, size: number, main: string | undef
   ['no cluster has a quorum, and one has the majority', 'a:y:ade b:x:abc c:x:abc', 3, 'bc'],
   ['two have a quorum, and none has the majority', 'a:y:a! b:x:b!', 3, undefined],
   ['each was restored without cluster flags, which gives the same IDs', 'a:x:a! a:x:a! a:x:a!', 3, undefined],
+  ['the same, and one has lost its quorum by adding a member', 'a:x:ad a:x:a! a:x:a!', 3, undefined],
   ['a minority serves beside a majority without a leader', 'a:y:a! b:x:abc c:x:abc', 3, undefined],
 ])('%s', (_situation, claims, size, main) => {
   const found = mainCluster(claims.split(' ').filter(Boolean).map(claim), size)

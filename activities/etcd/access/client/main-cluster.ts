@@ -47,6 +47,7 @@ function byCluster<Each extends ClusterClaim>(claims: readonly Each[]): readonly
 function areApart(one: ClusterClaim, other: ClusterClaim): boolean {
   if (one.clusterId !== other.clusterId) return true
   const isAlone = one.members?.length === 1 || other.members?.length === 1
+  if (isAlone && one.memberId === other.memberId) return true
   return one.reads && other.reads && (isAlone || !(lists(one, other) && lists(other, one)))
 }
 

@@ -24,6 +24,8 @@ export interface InterruptedMove {
   readonly from: ObservedHost
   readonly to: ObservedHost
   readonly clusterId: string
+  /** True if it is the only voting member, so that each copy of it is a quorum. */
+  readonly isAlone?: boolean
   readonly hosts: readonly ObservedHost[]
 }
 
@@ -35,7 +37,13 @@ export function findMoves(scope: ClusterScope, { etcd, hosts }: Pick<Observation
     const to =
       free.find(({ host }) => host === member.peerHost) ?? free.find(({ memberId }) => memberId === member.id)
     const isVoter = member.id !== '' && !member.isLearner && etcd.quorumLives === 'yes'
-    return isVoter && from && to ? [{ member, from, to, clusterId: etcd.clusterId, hosts }] : []
+    // If another member lives on the old host, the inventory is wrong about both, and that host must stay in service.
+    const isTaken = etcd.members.some(
+      ({ id, peerHost }) => id !== member.id && id === from?.memberId && peerHost === from.host,
+    )
+    return isVoter && !isTaken && from && to
+      ? [{ member, from, to, clusterId: etcd.clusterId, hosts, isAlone: etcd.voters === 1 }]
+      : []
   })
   return Promise.all(
     all.map(async (between) => {
@@ -86,7 +94,7 @@ export function judgeMove(
   if (runsThere && runsHere)
     return move(
       'unknown',
-      `etcd is running with the data of ${name} on both hosts, as after cloning a machine. Stop it on ${member.peerHost === to.host ? from.host : to.host} immediately: the other members do not connect to it there.`,
+      `etcd is running with the data of ${name} on both hosts, as after cloning a machine. Stop it on ${member.peerHost === to.host ? from.host : to.host} immediately: ${between.isAlone ? 'both accept writes, which cannot be merged' : 'the other members do not connect to it there'}.`,
     )
   const leaveOut = !from.reachable || (from.data !== 'none' && from.memberId !== id)
   const finish = (why: string) =>
@@ -104,6 +112,8 @@ export function judgeMove(
     const why = `${name} has written nothing on ${to.host}, so its data on ${from.host} is current.`
     return move('back', why, { putBack: own.inPlace ? '' : own.path })
   }
+  if (to.service === 'restarting' && to.lastStart.remedy === 'replace')
+    return move('remove', `${name} cannot start from its newest data on ${to.host}. ${to.lastStart.text}`)
   if (newest.some(({ host, inPlace }) => host === to.host && inPlace))
     return finish(`The newest data of ${name} is on ${to.host}. etcd must not be started on ${from.host}.`)
   return move('remove', `The newest data of ${name} is not in the data directory of either host.`)

@@ -25,7 +25,7 @@ export const recoveryObstacles = (findings: readonly Finding[]): readonly string
   findings.flatMap(({ code, message, remedy, evidence }) => {
     if (code === 'writes-lost')
       return 'The cluster has lost writes, so its newest backup may lack them too. Run etcd-inspect.'
-    if (code === 'work-host-unusable') return message
+    if (code === 'work-host-unusable' || code === 'history-unchecked') return message
     const isRefused = code.startsWith('quorum-') && remedy.kind !== 'run'
     return isRefused ? evidence.filter(({ fact }) => fact === 'refusal').map(({ value }) => value) : []
   })

@@ -95,6 +95,16 @@ test.each<[string, Sample, string, string]>([
     'person etcd-restore-over host=h1',
   ],
   [
+    'two entries have one name, and the host of the original cannot be reached',
+    {
+      member: { 'etcd-3': noId },
+      host: { h3: { ...silent, memberId: '', data: 'unknown' } },
+      etcd: { voters: 3 },
+    },
+    'member-cloned',
+    'person etcd-restore-over host=h1 acknowledgeUnreachable=h3',
+  ],
+  [
     'the original data has returned',
     withCopy({ kind: 'backup', superseded: true }),
     'writes-lost',
@@ -475,6 +485,12 @@ test.each<[string, Sample, string, string]>([
     `run ${replace}h2 inPlace=true`,
   ],
   [
+    'its log was deleted, and it does not respond',
+    oneDown({ ...obstacle('log-deleted'), service: 'running' }, { spares: 0 }),
+    'member-wal-deleted',
+    `run ${replace}h2`,
+  ],
+  [
     'its log was deleted, and another member has no data',
     oneDown(wiped, { host: { h3: obstacle('log-deleted') } }),
     'member-data-missing',
@@ -509,6 +525,12 @@ test.each<[string, Sample, string, string]>([
   [
     'the inventory lacks it',
     { host: { h3: { member: '' } }, member: { 'etcd-3': { host: '' } } },
+    'inventory-lacks-member',
+    'run etcd-finish-join member=a3',
+  ],
+  [
+    'the inventory lacks it, and lists one that was removed',
+    { host: { h2: stopped, h3: { member: '' } }, member: { 'etcd-2': noId, 'etcd-3': { host: '' } } },
     'inventory-lacks-member',
     'run etcd-finish-join member=a3',
   ],

@@ -46,6 +46,10 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
       { ...evidence, unseen: [], aside: [], managedBy: seen.managed.by },
       restorable ? { runbook: 'etcd-export-snapshot' } : { ...run('etcd-accept-loss'), discards: 'writes' },
     )
+  const { host: serving, clusterId } = history.served
+  const isUnread = hosts.some(({ host, reachable }) => host === serving && !reachable)
+  if (isUnread && lost.every((one) => one.clusterId !== clusterId))
+    return found('history-unchecked', { cluster, host: serving, served, older: evidence.newer })
   if (unmounted.length + unseen.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
   if (!restorable && aside.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
   if (copies.every(({ superseded }) => superseded))

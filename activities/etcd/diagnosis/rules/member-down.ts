@@ -5,7 +5,7 @@ import type { Ended } from '../../findings/members.ts'
 import { afterRepair, ifRepairFails, type Proposal, run } from '../../findings/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgePeering, renewCertificates } from './peers.ts'
-import { replacements } from './replacement.ts'
+import { replacements, sparesOf } from './replacement.ts'
 import { blockers, hasEnded, isFull, obstacleOf, classifyHost, reachOf } from './standing.ts'
 
 /** Diagnoses an unresponsive voting member of a cluster that still has quorum. */
@@ -21,8 +21,13 @@ export function judgeUnresponsive(seen: Observation, view: MemberView, host: Obs
   const log = host.lastStart.line === '' ? undefined : host.lastStart.text
   const id = host.memberId
   if (id !== '' && id !== view.id)
-    return found('member-data-foreign', { ...on, id, expected: view.id, detail: log }, ...replace)
+    return found(
+      'member-data-foreign',
+      { ...on, id, expected: view.id, detail: log, byHand: replace.length === 0 },
+      ...replace,
+    )
   if (hasEnded(host)) return judgeEnded(seen, host)
+  if (obstacleOf(host, 'log-deleted')) return judgeDeletedLog(seen, host)
   const fault = seen.running.find((each) => each.host === host.host)?.cause
   if (fault) return found('member-process-fault', { ...on, fault })
   const apart = judgePeering(seen, host)
@@ -32,6 +37,15 @@ export function judgeUnresponsive(seen: Observation, view: MemberView, host: Obs
   if (view.serves === 'unknown' && openFrom.length > 0)
     return found('member-serving-unknown', { ...silent, why: view.why, openFrom }, ...renewal(host))
   return found('member-hangs', silent, ...replace.map(ifRepairFails))
+}
+
+export function judgeDeletedLog(seen: Observation, host: ObservedHost): RuleFinding {
+  const needsSpare = seen.etcd.voters < 3 && sparesOf(seen.hosts).length === 0
+  return found(
+    'member-wal-deleted',
+    { member: host.member, host: host.host, needsSpare },
+    ...replacements(seen, host),
+  )
 }
 
 /** Returns the known problems of a running etcd or, if there are none, the warnings in its log. */
@@ -62,6 +76,11 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
     : []
   const later = start.map(afterRepair)
   if (standing === 'repair') return judgeRepair(seen, host, ended, later)
+  const twin = hasQuorum ? twinOf(seen, host) : undefined
+  if (twin) {
+    const obstacles = `${twin.host} has a copy of its data. Stop etcd there, and move that data directory aside.`
+    return found('member-start-blocked', { ...ended, obstacles }, ...later)
+  }
   // service.start refuses while an unreachable host might hold a copy of the member's data.
   const unreachable = seen.hosts
     .filter(
@@ -76,6 +95,16 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
     return found('member-fenced', { ...ended, masked: host.masked }, ...later)
   return found('member-stopped', { ...ended, fencedBy }, ...start)
 }
+
+/** Returns another host on which the member's data is running or could be started, unless the member has moved there. */
+const twinOf = ({ hosts, etcd }: Observation, own: ObservedHost): ObservedHost | undefined =>
+  hosts.find(
+    ({ host, member, service, memberId, clusterId }) =>
+      ![own.host, etcd.byName[own.member]?.peerHost].includes(host) &&
+      (member !== '' || service === 'running') &&
+      memberId === own.memberId &&
+      clusterId === own.clusterId,
+  )
 
 export const hasExpired = ({ certificates }: ObservedHost): boolean =>
   certificates.some(({ days }) => days < 0)

@@ -2,7 +2,7 @@ import { hasAlarm, type MemberView } from '../../quorum/status/inspection.ts'
 import { type RuleFinding, found } from '../../findings/explain.ts'
 import { afterRepair, run, ifRepairFails } from '../../findings/remedies.ts'
 import type { Observation, ObservedHost, SurveyedMove } from '../observe/observation.ts'
-import { judgeUnresponsive, renewal, troubleOf } from './member-down.ts'
+import { judgeDeletedLog, judgeUnresponsive, renewal, troubleOf } from './member-down.ts'
 import { judgePeering } from './peers.ts'
 import { removal, replacements } from './replacement.ts'
 import { clusterOn, obstacleOf } from './standing.ts'
@@ -34,14 +34,20 @@ export function judgeMembers(seen: Observation): readonly RuleFinding[] {
   const toReplace = answering.filter((one) => effortOf(one) === 'replace')
   // A member without its log still serves, and the quorum needs it until the others are back.
   const isNeeded = ({ code }: RuleFinding) => code === 'member-wal-deleted'
+  const membership = settled.flatMap((view) => judgeMembership(seen, view) ?? [])
+  // A removal ends with a check of the quorum, in which only the inventory's members count.
+  const isRemoved = ({ code }: RuleFinding) => code === 'member-removed'
   const noMargin =
     etcd.margin === 0 && silent.some(({ remedies }) => remedies.some((one) => 'runbook' in one))
   return [
     ...moves.map((move) => judgeMove(seen, move)),
     ...silent.filter((one) => effortOf(one) === 'restart'),
-    ...settled.flatMap((view) => judgeMembership(seen, view) ?? []),
+    // Members with different data may have different member lists too.
+    ...judgeUndecided(seen),
+    ...membership.filter((one) => !isRemoved(one)),
+    ...membership.filter(isRemoved),
     ...toReplace.filter((one) => !isNeeded(one)),
-    ...judgeData(seen),
+    ...judgeAlarms(seen),
     ...silent.filter((one) => effortOf(one) === 'replace'),
     ...silent.filter((one) => effortOf(one) === 'person'),
     ...toReplace.filter(isNeeded),
@@ -57,16 +63,21 @@ export function judgeMembers(seen: Observation): readonly RuleFinding[] {
 function judgeClone(seen: Observation): RuleFinding | undefined {
   const { etcd } = seen
   const hosts = seen.hosts.filter(
-    (one) => one.member !== '' && one.memberId !== '' && one.clusterId === etcd.clusterId,
+    (one) => !one.leftOut && one.memberId !== '' && one.clusterId === etcd.clusterId,
   )
-  for (const original of hosts.filter(({ member }) => etcd.byName[member]?.id === '')) {
-    const copy = hosts.find(
+  const members = hosts.filter(({ member }) => member !== '')
+  const sharesName = etcd.members.filter(({ id, isLearner }) => id !== '' && !isLearner).length < etcd.voters
+  const unread = seen.hosts.filter(({ member, data }) => member !== '' && data === 'unknown')
+  const originals = [
+    ...[...members, ...unread].filter(({ member }) => etcd.byName[member]?.id === ''),
+    ...hosts.filter(({ member, service }) => sharesName && member === '' && service === 'running'),
+  ]
+  for (const original of originals) {
+    const copy = members.find(
       ({ member, memberId }) => memberId === original.memberId && etcd.byName[member]?.id,
     )
-    const sharesName =
-      etcd.members.filter(({ id, isLearner }) => id !== '' && !isLearner).length < etcd.voters
     if (!copy && !sharesName) continue
-    const [best] = hosts.toSorted(
+    const [best] = members.toSorted(
       (a, b) =>
         (b.status?.revision ?? 0) - (a.status?.revision ?? 0) || Number(a === copy) - Number(b === copy),
     )
@@ -98,7 +109,7 @@ function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost)
   if (isCorrupt || differing.includes(member))
     return found('member-corrupt', { ...on, reason, why }, ...replace)
   if (view.stray) return found('member-diverged', { ...on, why }, ...replace)
-  if (obstacleOf(host, 'log-deleted')) return found('member-wal-deleted', on, ...replace)
+  if (obstacleOf(host, 'log-deleted')) return judgeDeletedLog(seen, host)
   if (view.healthy) return []
   return (
     judgePeering(seen, host) ??
@@ -114,11 +125,16 @@ export const judgeClosed = (seen: Observation): readonly RuleFinding[] =>
     return error ? found('member-refuses-connections', { ...evidence, error }, ...renewal(host)) : []
   })
 
-function judgeData({ etcd }: Observation): readonly RuleFinding[] {
+function judgeUndecided({ etcd }: Observation): readonly RuleFinding[] {
   const isUndecided = etcd.comparable && !etcd.agree && etcd.differing.length === 0
   const hashes = etcd.members.filter(({ hash }) => hash !== '').map(({ name, hash }) => `${name} has ${hash}`)
   const isBlamed = hasAlarm({ raised: etcd.raised.filter(({ member }) => member !== '') }, 'CORRUPT')
-  if (isUndecided && !isBlamed) return [found('data-undecided', { hashes })]
+  return isUndecided && !isBlamed ? [found('data-undecided', { hashes })] : []
+}
+
+function judgeAlarms(seen: Observation): readonly RuleFinding[] {
+  const { etcd } = seen
+  if (judgeUndecided(seen).length > 0) return []
   return etcd.raised.flatMap(({ kind, member }, at) =>
     kind === 'CORRUPT' && member === ''
       ? found('alarm-left', { alarm: etcd.alarms[at] ?? kind }, run('etcd-maintenance'))

@@ -43,6 +43,8 @@ export function guardDisruption(
   return 'pauses' in disruption ? guardPause(context, disruption) : guardStop(context, disruption)
 }
 
+const ifLeftOver = 'If that etcd is only left over, stop it yourself and move its data directory aside.'
+
 async function guardStop(context: ActionContext, stop: Disruption): Promise<readonly Refusal[]> {
   const { cluster: name, host, alone } = stop
   const target = etcdHost(stop, context)
@@ -67,7 +69,8 @@ async function guardStop(context: ActionContext, stop: Disruption): Promise<read
     const foreign = whyForeign(seen, name, occupant, formerIdsOn(cluster, host))
     const isOwn = async () =>
       isOwnStray(cluster, seen, host, occupant) || isOwnSilentStray(target, seen, occupant)
-    if (foreign !== undefined && !(await isOwn())) return { what, refusals: refusal('identity', foreign) }
+    if (foreign !== undefined && !(await isOwn()))
+      return { what, refusals: refusal('identity', `${foreign} ${ifLeftOver}`) }
     if (member === undefined) return { what, refusals: former ? [] : await refusalsOfUnnamed(target, seen) }
     const refusals = await withSecondLook(target, looked, member, (known) => [
       ...refusalsOfStop(known, member, alone),
