@@ -13,7 +13,7 @@ export interface KnownDefect {
 /** The failures of a recovery's question, result or advice, in a story with one of these circumstances. */
 const ofRecovery = (circumstances: string): RegExp =>
   new RegExp(
-    `(etcd-recover|etcd-restore-|etcd-force-stop|: quorum-|in quorum-|^needless-loss).*, (${circumstances})$`,
+    `(etcd-recover|etcd-restore-|etcd-force-stop|: quorum-|in quorum-|^needless-loss|^dead-end: writes-lost).*, (${circumstances})$`,
   )
 
 export const knownDefects: readonly KnownDefect[] = [
@@ -27,7 +27,8 @@ export const knownDefects: readonly KnownDefect[] = [
   },
   {
     says: "A restore of another cluster's backup takes its figures from the cluster's own backup.",
-    failures: /^false-claim: (exactly|nothing-lost|at-least) in (a question on|the result of) another/,
+    failures:
+      /^(false-claim: (exactly|nothing-lost|at-least) in|loss-understated:) (a question on|the result of) another/,
     seeds: [112, 226, 371, 374, 535, 575, 835, 842, 881, 895],
   },
   {
@@ -84,7 +85,9 @@ export const knownDefects: readonly KnownDefect[] = [
   },
   {
     says: 'A rollback drops the writes that the restored cluster has accepted.',
-    failures: ofRecovery('after a rollback of a restore that had served'),
+    failures: new RegExp(
+      `${ofRecovery('after a rollback of a restore that had served').source}|^(lock-revived|write-lost): a rollback of etcd-(recover|restore-[a-z]+)$`,
+    ),
     seeds: [317],
   },
   {
@@ -99,8 +102,45 @@ export const knownDefects: readonly KnownDefect[] = [
   },
   {
     says: 'The data of a removed member is chosen again and again, although etcd does not start from it.',
-    failures: /^(circle|advice-fails): writes-lost and etcd-restore-over, among/,
+    failures:
+      /^(circle|advice-fails): (writes-lost and etcd-restore-over|quorum-history-differs and etcd-recover), among/,
     seeds: [2167],
+  },
+  {
+    says: 'A loss is computed from the revisions of different clusters, including those that a restore skipped.',
+    failures:
+      /^false-claim: at-least in (a question|the result) of etcd-(recover|restore-[a-z]+), (after an unfinished|among)/,
+    seeds: [7171],
+  },
+  {
+    says: 'A rollback starts members of different histories together, and one of them serves old keys or an old lock.',
+    failures: /^(lock-revived|write-lost): a rollback of etcd-(recover|restore-[a-z]+), among/,
+    seeds: [1736],
+  },
+  {
+    says: 'If the backup with the lost writes is damaged, a recovery offers none of the other copies.',
+    failures: /^dead-end: (writes-lost|quorum-history-differs), among/,
+    seeds: [22154],
+  },
+  {
+    says: 'The data that an unfinished restore left behind is chosen over a backup of what it replaced.',
+    failures: /^needless-loss: a (member|backup), after an unfinished/,
+    seeds: [16645],
+  },
+  {
+    says: 'If the original data returns after a compaction, its own backup counts as lost, and is proposed as the source.',
+    failures: /^loss-invented: a backup in writes-lost, with a disk/,
+    seeds: [23425],
+  },
+  {
+    says: 'A recovery starts or stops the member with the data while empty members keep restarting, and they take over.',
+    failures: /^(write-lost|lock-revived): (a rollback of )?etcd-(recover|restore-[a-z]+), while an empty/,
+    seeds: [20344],
+  },
+  {
+    says: "A member's old data counts as a lost history, although a restore by hand contains it.",
+    failures: /^loss-invented: a member in (writes-lost|quorum-history-differs), among/,
+    seeds: [43793],
   },
   {
     says: 'A forced stop is advised before most hosts boot, and is refused because they are off.',
@@ -111,6 +151,12 @@ export const knownDefects: readonly KnownDefect[] = [
 
 /** `npm test` plays the seeds up to this one. */
 export const lastFixedSeed = 1000
+
+/** Later seeds that found a defect which is now fixed. `npm test` plays them too. */
+export const seedsOfFixes = [
+  1851, 3974, 4759, 4826, 4936, 5228, 6689, 7043, 7681, 8514, 10340, 11876, 16345, 19528, 19995, 27835, 30936,
+  35572,
+]
 
 export function knownDefectOf(signature: string, seed: number): KnownDefect | undefined {
   const defect = knownDefects.find(({ failures }) => failures.test(signature))

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from '@jest/globals'
-import { knownDefects, lastFixedSeed } from './expected.ts'
+import { knownDefects, lastFixedSeed, seedsOfFixes } from './expected.ts'
 import { seedsFrom, simulate } from './launch.mjs'
 import { type Outcome, unexpectedIn } from './series.ts'
 
@@ -13,6 +13,10 @@ beforeAll(async () => {
 test('1,000 stories break no rule, other than by known defects', () => {
   expect(unexpectedIn(outcome)).toBe('')
   expect(outcome.played).toBe(1000)
+})
+
+test('the stories that found defects break no rule any more, other than by known defects', async () => {
+  expect(unexpectedIn(await simulate({ seeds: seedsOfFixes }))).toBe('')
 })
 
 test.each(knownDefects)('a known defect still shows in all its fixed seeds: $says', ({ says, seeds }) => {

@@ -181,11 +181,17 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
   const isWhole = judge.writes.every(
     ({ key, isSettled }) => isSettled || leaders.every(({ data }) => hasKey(data.database, key)),
   )
-  const isUnfinished = first?.code === 'writes-lost' && judge.circumstances.has('after an unfinished restore')
-  if (first && isWhole && !isUnfinished && isFlawless(world, judge.cluster()))
+  // Only a finished restore or an accepted loss gives up a history. The removal of a member gives up just its copy.
+  const isStillLost =
+    first?.code === 'writes-lost' &&
+    (judge.circumstances.has('after an unfinished restore') || judge.hasRemovedOwnWrites)
+  if (first && isWhole && !isStillLost && isFlawless(world, judge.cluster()))
     judge.report('false-alarm', first.code, next.text)
   const visible = leaders.filter(({ host }) => host.obstacles.size === 0)
-  if (visible.length > 1 && !urgent.some(({ code }) => ofSplit.has(code)))
+  if (
+    visible.length > 1 &&
+    !urgent.some(({ code, message }) => ofSplit.has(code) || message.includes('both accept writes'))
+  )
     judge.report(
       'split',
       `an inspection that begins with ${first?.code ?? 'nothing urgent'}`,
@@ -197,6 +203,8 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
   if (isSaidLost && leaders.length > 0)
     judge.report('false-claim', `lost quorum in ${first?.code}`, next.text)
   const served = world.hosts.find(({ name }) => name === history.served.host)?.data
+  // That finding calls no copy lost.
+  if (first?.code === 'history-unchecked') return
   for (const { kind, host, path, lost, writes } of history.copies) {
     const copy = copiesIn(world).find(
       (one) => placeOf(one) === (kind === 'member' ? host : `${host}:${path}`),

@@ -1,12 +1,13 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { hasKey } from '../world/data.ts'
-import { servingLeaders } from '../world/raft.ts'
-import type { World } from '../world/world.ts'
+import { serves, servingLeaders } from '../world/raft.ts'
+import { type Process, processesOf, type World } from '../world/world.ts'
 import {
   canBeCompared,
   copiesIn,
   isInReach,
   isLackedByQuorum,
+  proves,
   runningTwice,
   servedDatabases,
   type Write,
@@ -28,10 +29,14 @@ export class Judge {
   /** The hosts that an approver has confirmed to stay off. */
   readonly confirmedOff = new Set<string>()
   readonly circumstances = new Set<Circumstance>()
+  /** True if an approver has given up the writes of a member that was removed or replaced. */
+  hasRemovedOwnWrites = false
   readonly world: World
   readonly cluster: () => Cluster
   /** The members whose data a person has put on several hosts. */
   readonly #cloned = new Set<string>()
+  /** For each etcd process: true if a person or a boot has started it. */
+  readonly #isByHand = new WeakMap<Process, boolean>()
   #twice: readonly string[] = []
   #clusters = 0
   #isTampered = false
@@ -53,6 +58,15 @@ export class Judge {
     this.writes.push({ ...write, isConcealed: isLackedByQuorum(this.world, write.key) })
   }
 
+  /** A member that someone started with another history may only begin to serve once the clients write. */
+  afterWrites(): void {
+    const serving = processesOf(this.world).filter(serves)
+    for (const write of this.writes) {
+      const lacking = serving.filter(({ data }) => !hasKey(data.database, write.key))
+      write.isConcealed ||= lacking.length > 0 && lacking.every((one) => this.#isByHand.get(one) !== false)
+    }
+  }
+
   /** Returns the writes that Quorate must account for: it has to assume them, or could have seen them. */
   owed(): readonly Write[] {
     return this.writes.filter((one) => !one.isSettled && (!one.isConcealed || one.wasInReach))
@@ -62,7 +76,7 @@ export class Judge {
   noteReach(): void {
     this.#noteCircumstances()
     const copies = copiesIn(this.world).filter((one) => isInReach(one, this.cluster()))
-    for (const write of this.writes) write.wasInReach ||= copies.some(({ has }) => has(write.key))
+    for (const write of this.writes) write.wasInReach ||= copies.some((one) => proves(one, write.key))
   }
 
   /** `isBoot`: hosts have only booted, so what runs on them is up to the fences that Quorate has set. */
@@ -92,6 +106,8 @@ export class Judge {
       this.circumstances.add('with a deleted log')
     if (hosts.some(({ name, data }) => data && !known.has(name)))
       this.circumstances.add('with a member that the inventory does not have')
+    if (hosts.some(({ isStarted, process, data }) => isStarted && !process && data?.clusterId === ''))
+      this.circumstances.add('while an empty member keeps restarting')
     const clusters = new Set(hosts.flatMap(({ data }) => data?.clusterId || []))
     if (clusters.size > 1 || this.writes.some(({ isConcealed }) => isConcealed))
       this.circumstances.add('among diverged histories')
@@ -146,6 +162,8 @@ export class Judge {
   #watchProcesses(cause: string): void {
     const [twice, leaders] = [runningTwice(this.world), servingLeaders(this.world)]
     const isBoot = cause === 'a boot'
+    for (const one of processesOf(this.world))
+      if (!this.#isByHand.has(one)) this.#isByHand.set(one, isBoot || cause === '')
     const second = twice.find((id) => !this.#twice.includes(id) && !(isBoot && this.#cloned.has(id)))
     if (cause && second) this.report('runs-twice', cause, `Member ${second} runs twice.`)
     const hosts = this.world.hosts.filter(({ process }) => process?.leader).map(({ name }) => name)

@@ -53,6 +53,10 @@ export function copiesIn({ hosts }: World): readonly Copy[] {
   })
 }
 
+/** True if a copy shows that a write was committed. Logs often end in entries that never were. */
+export const proves = ({ data, has }: Copy, key: string): boolean =>
+  data ? holdsKey({ ...data, log: data.log.filter(({ index }) => index <= data.commit) }, key) : has(key)
+
 /** True for the copies that Quorate is meant to look at: the members' data and the backups. */
 export const isInReach = ({ kind, host }: Copy, { leftOut = [] }: Cluster): boolean =>
   answersSsh(host) &&

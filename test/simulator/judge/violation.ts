@@ -27,6 +27,7 @@ export const circumstances = [
   'after a rollback of a restore that had served',
   'among diverged histories',
   'after an unfinished restore',
+  'while an empty member keeps restarting',
 ] as const
 
 export type Circumstance = (typeof circumstances)[number]

@@ -12,8 +12,8 @@ const mostRounds = 16
 const stateOf = ({ hosts, inventory }: World): string =>
   JSON.stringify([
     inventory,
-    hosts.map(({ isOn, isStarted, process, fence, data, obstacles, installed, unmounted }) => [
-      [isOn, isStarted, process?.state, !fence, obstacles.size, installed, !unmounted],
+    hosts.map(({ isOn, isStarted, process, fence, data, obstacles, installed, unmounted, configuration }) => [
+      [isOn, isStarted, process?.state, !fence, obstacles.size, installed, !unmounted, !configuration],
       [data?.memberId, data?.database.members],
     ]),
   ])
@@ -34,8 +34,14 @@ export async function followOnce(session: Session, survey: Survey): Promise<'fol
   const end = await session.run(next.runbook, next.inputs)
   const isCalm =
     session.isUntroubled && world.hosts.every(({ isOn, obstacles }) => isOn && obstacles.size === 0)
+  // Only a start shows that etcd rejects a stopped member's data. The next inspection then advises a replacement.
+  const wasRejected =
+    ['etcd-start-members', 'etcd-finish-move'].includes(next.runbook) &&
+    world.hosts.some(
+      ({ process, lastExit }) => !process && ['staleData', 'damagedDatabase'].includes(lastExit),
+    )
   // The advice to start members says what to do if that fails.
-  if (end.kind !== 'done' && isCalm && !next.text.includes('If that fails'))
+  if (end.kind !== 'done' && isCalm && !wasRejected && !next.text.includes('If that fails'))
     judge.report('advice-fails', `${survey.findings[0]?.code} and ${next.runbook}`, next.text)
   return 'followed'
 }

@@ -1,10 +1,11 @@
+import { parseDocument } from 'yaml'
 import type { Survey } from '../judge/honesty.ts'
 import { copiesIn, isInReach, runningTwice, servedDatabases } from '../judge/truth.ts'
-import { editInventory } from '../world/accidents.ts'
+import { editInventory, moveAside } from '../world/accidents.ts'
 import { hasKey } from '../world/data.ts'
-import { propose, servingLeaders } from '../world/raft.ts'
+import { leadersOf, propose, servingLeaders } from '../world/raft.ts'
 import { powerOn, stopService } from '../world/service.ts'
-import { type Host, processesOf } from '../world/world.ts'
+import { cluster, type Host, processesOf } from '../world/world.ts'
 import type { Session } from './session.ts'
 
 /** Manual repairs for advice without a command. Each is made only if the advice is correct. */
@@ -93,6 +94,47 @@ function stopClone(session: Session, text: string): boolean {
   return onHosts(session, 'stops etcd', hosts, stopService)
 }
 
+/** Moves data aside that the advice names, if it is not that of the member which the cluster expects on its host. */
+function moveStrayAside(session: Session, text: string, named: readonly Host[]): boolean {
+  const [leader] = leadersOf(session.world)
+  if (!leader || !/move (its|that) (data )?directory aside/.test(text)) return false
+  const isExpected = ({ name, data }: Host) =>
+    !data ||
+    (data.clusterId === leader.data.clusterId &&
+      leader.data.database.members.some(({ id, peerHost }) => id === data.memberId && peerHost === name))
+  const [, twin] = /(h\d) has a copy of its data/.exec(text) ?? []
+  const strays = named.filter((host) => (twin ? host.name === twin && host.data : !isExpected(host)))
+  return onHosts(session, 'stops etcd and moves its data aside', strays, (host) => {
+    stopService(host)
+    moveAside(host)
+  })
+}
+
+/** Writes the configuration of a member whose host was reinstalled, from the member list in its data. */
+function configure(session: Session, text: string, named: readonly Host[]): boolean {
+  const bare = named.filter(({ configuration, data }) => data && !configuration)
+  if (!text.includes('configuration is invalid')) return false
+  return onHosts(session, 'repairs the configuration', bare, (host) => {
+    const members = host.data?.database.members ?? []
+    const { name = '' } = members.find(({ id }) => id === host.data?.memberId) ?? {}
+    const peers = Object.fromEntries(members.map((one) => [one.name, one.peerHost]))
+    host.configuration = { name, peers, state: 'existing', token: '' }
+  })
+}
+
+/** Records the ID of a cluster from before a restore, which a run that was cut short did not. */
+function recordFormerId(session: Session, text: string): boolean {
+  const [, id] = /cluster (\w+), but .* add its ID to formerIds/.exec(text) ?? []
+  const { formerIds = [] } = session.judge.cluster()
+  if (!id || formerIds.includes(id)) return false
+  session.byHand(`The operator adds ${id} to formerIds.`, () => {
+    const document = parseDocument(session.world.inventory)
+    document.setIn(['clusters', cluster, 'formerIds'], [...formerIds, id])
+    session.world.inventory = document.toString()
+  })
+  return true
+}
+
 /** Accepts a loss if the advice offers that, and no usable copy has a write that the cluster lacks. */
 async function acceptLoss(session: Session, text: string): Promise<boolean> {
   const [served] = servedDatabases(session.world)
@@ -111,6 +153,10 @@ const isBeyondQuorate: Readonly<Record<string, (session: Session) => boolean>> =
   // A rolling upgrade of two members would cost the quorum, and the advice is to add one.
   'versions-differ': ({ world }) =>
     new Set(processesOf(world).map(({ version }) => version)).size > 1 && servedDatabases(world).length < 3,
+  // The only copies that a quorum has are running, and there is no free host for a new member.
+  'member-wal-deleted': ({ world, judge }) =>
+    servedDatabases(world).length < 3 &&
+    world.hosts.every(({ name, data }) => data || !judge.cluster().spares.includes(name)),
   'data-undecided': ({ world }) =>
     new Set(servedDatabases(world).map(({ events }) => events.map(({ key }) => key).join())).size > 1,
 }
@@ -137,6 +183,9 @@ export async function doManualWork(
     (findings.some((one) => one.code === 'member-on-other-host') && correctInventory(session)) ||
     correctPeerUrl(session, next.text) ||
     stopClone(session, next.text) ||
+    moveStrayAside(session, next.text, on) ||
+    configure(session, next.text, on) ||
+    recordFormerId(session, next.text) ||
     (next.command === '' && (await acceptLoss(session, next.text)))
   if (isDone) return 'followed'
   return next.command === '' && isBeyondQuorate[code]?.(session) ? 'ended' : undefined

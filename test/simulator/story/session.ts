@@ -87,6 +87,7 @@ export class Session {
         judge.acknowledge({ key, lease, atMs: nowMs(), clusterId: process.data.clusterId })
     }
     settle(world)
+    judge.afterWrites()
   }
 
   strike({ accident, host }: Mishap, scene = this.sceneAround(host), indent = ''): void {
@@ -174,6 +175,7 @@ export class Session {
       approved: [],
       tried: new Set<string>(),
       isTerminated: false,
+      cause: runbook,
       questions: 0,
     }
     const clusters = new Set(judge.writes.map(({ clusterId }) => clusterId))
@@ -197,7 +199,7 @@ export class Session {
     if (run.sources.size > 0 && end.kind !== 'done') judge.circumstances.add('after an unfinished restore')
     if (end.kind !== 'done' && judge.writes.some(({ clusterId }) => !clusters.has(clusterId)))
       judge.circumstances.add('after a rollback of a restore that had served')
-    judge.afterChange(runbook)
+    judge.afterChange(run.cause)
     if (end.kind === 'done') judgeResult(judge, runbook, end.outputs, owed)
     return end
   }
@@ -246,7 +248,8 @@ export class Session {
     } finally {
       for (const write of this.judge.writes)
         write.isAnnounced ||= run.approved.some((covers) => covers(write))
-      this.judge.afterChange(run.runbook)
+      if (call.undo) run.cause = `a rollback of ${run.runbook}`
+      this.judge.afterChange(run.cause)
       // Clients keep writing while members stop and start.
       if (this.#troubles.length > 0 && /^service\.(stop|start|join)/.test(call.action))
         this.write(this.world.hosts.filter(({ process }) => process?.leader === process))
@@ -283,6 +286,7 @@ export class Session {
       'abort'
     run.tried.add(`${answer} ${failure.step}`)
     if (answer === 'approve' && covers) {
+      judge.hasRemovedOwnWrites ||= /-(remove|replace)-member$/.test(run.runbook)
       run.approved.push((write) => clusters.has(write.clusterId) && covers(write))
       for (const write of judge.writes) write.isAnnounced ||= covers(write)
     }
@@ -302,6 +306,8 @@ interface RunState {
   /** The answers that were given, each with its step. */
   readonly tried: Set<string>
   isTerminated: boolean
+  /** What a violation is blamed on: the runbook, or its rollback. */
+  cause: string
   questions: number
 }
 

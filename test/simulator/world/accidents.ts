@@ -49,7 +49,7 @@ function unmount(host: Host): void {
   wipe(host)
 }
 
-function moveAside(host: Host): void {
+export function moveAside(host: Host): void {
   if (host.data) host.aside.set(`${dataDir}.old${host.aside.size}`, host.data)
   wipe(host)
 }
