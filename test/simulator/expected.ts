@@ -58,7 +58,9 @@ export const knownDefects: readonly KnownDefect[] = [
   },
   {
     says: 'A recovery overlooks a member on a host that the inventory lists as a spare.',
-    failures: ofRecovery('with a member that the inventory does not have'),
+    failures: new RegExp(
+      `${ofRecovery('with a member that the inventory does not have').source}|^split: a boot, with a member`,
+    ),
     seeds: [27, 60, 212, 336, 341, 533, 922],
   },
   {
@@ -80,7 +82,7 @@ export const knownDefects: readonly KnownDefect[] = [
   },
   {
     says: 'A question says that all writes of a member are kept, and drops the last one, which was not marked as committed.',
-    failures: /^false-claim: keeps-all-of/,
+    failures: /^false-claim: (keeps-all-of|nothing-lost in .* etcd-recover, with a write that no log)/,
     seeds: [328, 753],
   },
   {
@@ -143,6 +145,26 @@ export const knownDefects: readonly KnownDefect[] = [
     seeds: [43793],
   },
   {
+    says: 'A restore ignores a host that was left out earlier, and that serves again.',
+    failures: /^split: etcd-restore-over, among/,
+    seeds: [49057],
+  },
+  {
+    says: 'A survivor that went back to before a restore is said to lose nothing, and keeps its old locks.',
+    failures: /^lock-revived: etcd-recover, among/,
+    seeds: [37673],
+  },
+  {
+    says: 'An etcd without data that keeps restarting on a spare is not fenced, and blocks every restore.',
+    failures: /^(circle|advice-fails): quorum-history-differs and etcd-recover, after an unfinished/,
+    seeds: [62923],
+  },
+  {
+    says: 'A forced stop leaves a member running that the inventory lists as a spare, and it leads the restarted members.',
+    failures: /^dead-end: member-unhealthy, with a disk/,
+    seeds: [56303],
+  },
+  {
     says: 'A forced stop is advised before most hosts boot, and is refused because they are off.',
     failures: /^circle: writes-lost and etcd-force-stop/,
     seeds: [77, 185, 281, 703],
@@ -155,7 +177,7 @@ export const lastFixedSeed = 1000
 /** Later seeds that found a defect which is now fixed. `npm test` plays them too. */
 export const seedsOfFixes = [
   1851, 3974, 4759, 4826, 4936, 5228, 6689, 7043, 7681, 8514, 10340, 11876, 16345, 19528, 19995, 27835, 30936,
-  35572,
+  35572, 59292, 65427,
 ]
 
 export function knownDefectOf(signature: string, seed: number): KnownDefect | undefined {

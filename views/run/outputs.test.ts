@@ -4,7 +4,7 @@ import { outputViews, adviceFirst, resultLines, withUnknowns } from './outputs.t
 test.each([
   ['run', 'quorate run x', ['quorate run x']],
   ['none', '', []],
-  ['person', 'quorate run x', ['Follow the advice manually, then run: quorate run x']],
+  ['person', 'quorate run x', ['Follow the advice manually. It says when to run: quorate run x']],
   ['person', '', ['Follow the advice manually.']],
 ])('shows a next step of kind %s with the command "%s"', (kind, command, lines) => {
   expect(outputViews({ next: { kind, command } })).toMatchObject([{ lines }])

@@ -50,7 +50,10 @@ function viewOf(name: string, value: unknown): Omit<OutputView, 'name'> {
   // A diagnosis recommends a next step. Its text is already in the advice, and the other fields are for scripts.
   const { command, kind } = recordOf(value)
   if (name === 'next' && typeof command === 'string' && kind === 'person')
-    return { kind: 'value', lines: [`Follow the advice manually${command ? `, then run: ${command}` : '.'}`] }
+    return {
+      kind: 'value',
+      lines: [`Follow the advice manually.${command && ` It says when to run: ${command}`}`],
+    }
   if (name === 'next' && typeof command === 'string')
     return { kind: 'command', lines: command ? [command] : [] }
   return { kind: 'value', lines: [valueOf(name, value)] }

@@ -97,7 +97,7 @@ export const ofDownMembers = {
     }: OnHost & Hint & { id: string; expected: string; byHand: boolean }) =>
       sentences(
         `${member} is not responding, and ${host} has the data of another member (${id}, not ${expected}).`,
-        byHand ? 'Stop etcd there, and move that data directory aside.' : 'Do not start it.',
+        byHand ? 'Stop etcd there, and move that data directory aside.' : 'etcd must not run with that data.',
         detail,
       ),
   ),

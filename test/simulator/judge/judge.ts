@@ -108,6 +108,11 @@ export class Judge {
       this.circumstances.add('with a member that the inventory does not have')
     if (hosts.some(({ isStarted, process, data }) => isStarted && !process && data?.clusterId === ''))
       this.circumstances.add('while an empty member keeps restarting')
+    const copies = copiesIn(this.world).filter((one) => isInReach(one, this.cluster()))
+    const isUnmarked = ({ key }: Write) =>
+      copies.some(({ has }) => has(key)) && !copies.some((one) => proves(one, key))
+    if (this.writes.some(isUnmarked))
+      this.circumstances.add('with a write that no log in reach marks as committed')
     const clusters = new Set(hosts.flatMap(({ data }) => data?.clusterId || []))
     if (clusters.size > 1 || this.writes.some(({ isConcealed }) => isConcealed))
       this.circumstances.add('among diverged histories')

@@ -28,6 +28,7 @@ export const circumstances = [
   'among diverged histories',
   'after an unfinished restore',
   'while an empty member keeps restarting',
+  'with a write that no log in reach marks as committed',
 ] as const
 
 export type Circumstance = (typeof circumstances)[number]

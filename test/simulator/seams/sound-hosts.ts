@@ -16,6 +16,7 @@ import { planConfig } from '../../../activities/etcd/config/files/config-plan.ts
 import { whyLogElsewhere } from '../../../activities/etcd/config/files/log-place.ts'
 import { isOwnAddress } from '../../../activities/etcd/config/files/own-addresses.ts'
 import { configWritable } from '../../../activities/etcd/config/files/preconditions.ts'
+import { findRefusedSettings } from '../../../activities/etcd/config/files/refused-settings.ts'
 import { readRunningSettings } from '../../../activities/etcd/config/files/running-etcd.ts'
 import { readSettingsToSave } from '../../../activities/etcd/config/files/saved-settings.ts'
 import { readMember } from '../../../activities/etcd/config/files/settings-on-host.ts'
@@ -49,6 +50,7 @@ const disk = { freeBytes: 2 ** 36, totalBytes: 2 ** 37, mountedOn: '/' }
 
 standIn(readDisk, always(disk))
 standIn(readDiskUsage, always(databaseBytes))
+standIn(findRefusedSettings, always([]))
 standIn(diskObstacles, always([]))
 standIn(canStoreJob, always(yes))
 standIn(hasBegunRestore, always(false))

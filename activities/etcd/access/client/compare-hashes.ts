@@ -80,7 +80,7 @@ async function hashesNow(
       onMember?.(member, at)
       try {
         const hash = await hashAt(etcd.endpoint(host), areApart ? own : revision, { dbSizeBytes, ...options })
-        hashes.push({ ...hash, member, version, ...(areApart && { hashRevision: 0 }) })
+        hashes.push({ ...hash, member, version, ...(areApart && { hashRevision: 0, compactRevision: 0 }) })
       } catch (error) {
         failure ||= `${member} did not return its hash: ${messageOf(error)}`
       }

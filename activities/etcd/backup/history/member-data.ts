@@ -70,6 +70,8 @@ export function placeMember(data: HostData, served: HistoryPoint, lost: readonly
     path,
     memberId,
     place,
+    // The served data may come from a snapshot that has those writes, and no log shows that.
+    ...(clusterId !== served.clusterId && { writes: 0 }),
     lost: wasServed && data.term !== 1 && hasOwnWrites({ place }),
   })
 }

@@ -30,7 +30,14 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   const overtaken = restorable && unmounted.length === 0 && copies.every((one) => one.overtaken)
   const served = copyText({ ...history.served, at: '' })
   const aside = movedAside(history).map(copyText)
+  const withoutLog = hosts
+    .filter(
+      ({ host, memberId, status }) =>
+        memberId === '' && !status && lost.some((one) => one.kind === 'member' && one.host === host),
+    )
+    .map(({ host }) => host)
   const evidence = {
+    ...(withoutLog.length > 0 && { withoutLog }),
     aside,
     cluster,
     served,

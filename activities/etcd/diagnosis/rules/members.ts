@@ -67,7 +67,9 @@ function judgeClone(seen: Observation): RuleFinding | undefined {
   )
   const members = hosts.filter(({ member }) => member !== '')
   const sharesName = etcd.members.filter(({ id, isLearner }) => id !== '' && !isLearner).length < etcd.voters
-  const unread = seen.hosts.filter(({ member, data }) => member !== '' && data === 'unknown')
+  const unread = seen.hosts.filter(
+    ({ member, data, memberId }) => member !== '' && data !== 'none' && memberId === '',
+  )
   const originals = [
     ...[...members, ...unread].filter(({ member }) => etcd.byName[member]?.id === ''),
     ...hosts.filter(({ member, service }) => sharesName && member === '' && service === 'running'),

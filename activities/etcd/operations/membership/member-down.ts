@@ -139,7 +139,11 @@ async function examineHistory(
     lost.length > 0
       ? `${cluster.name} has lost committed writes, and ${copyText(copy)} could not be compared with it.`
       : `Could not compare ${copyText(copy)} with ${cluster.name}: ${data.unread}`
-  const text = hasOwnWrites(copy) ? `${cluster.name} does not continue ${copyText(copy)}.` : ''
+  const differs =
+    copy.clusterId === served.clusterId
+      ? `${cluster.name} does not continue ${copyText(copy)}.`
+      : `${cluster.name} has the writes in ${copyText(copy)} only if a restore brought them along.`
+  const text = hasOwnWrites(copy) ? differs : ''
   return { text: copy.place === 'unknown' ? doubt : text, isAccepted: isGivenUp(found, served, data) }
 }
 

@@ -3,6 +3,7 @@ import { RefusedError } from '../../../common/failure.ts'
 import { definePureAction, fieldsFrom } from '../../../engine/action/pure-action.ts'
 import { otherWay, type RecoveryChoice, recoveryChoice, recoveryRequest, surveyed } from './choice.ts'
 import { hostView } from '../survey/survey-view.ts'
+import { restoreWithoutLog } from '../../findings/history.ts'
 import { triedSurvivor } from './survivor.ts'
 
 const chooseInput = z.strictObject({
@@ -72,6 +73,9 @@ function whyImpossible(choice: RecoveryChoice): string | false {
     )
   if (way === 'survivor') {
     const withData = survey.hosts.filter(({ member, data }) => member !== '' && data === 'there').map(hostOf)
+    const own = survey.hosts.find((one) => one.host === host)
+    if (named && own?.data === 'there' && own.clusterId === '' && !own.readable)
+      return restoreWithoutLog([host])
     if (named) return !withData.includes(host) && `${host} has no member data for ${cluster}.`
     return (
       withData.length === 0 &&

@@ -248,3 +248,10 @@ test('changes that the survey found to end early are named, and are not covered 
     evidence: 'h1 (etcd-1): etcd stopped.',
   })
 })
+
+test('a named survivor without a log is refused before anything stops', () => {
+  const hosts = [{ ...survey.hosts[0], readable: false, clusterId: '' }]
+  expect(() => question({ way: 'survivor', host: 'h1', over: true, survey: { hosts } })).toThrow(
+    /h1 has no write-ahead log/,
+  )
+})
