@@ -88,13 +88,14 @@ export const knownDefects: readonly KnownDefect[] = [
   {
     says: 'A rollback drops the writes that the restored cluster has accepted.',
     failures: new RegExp(
-      `${ofRecovery('after a rollback of a restore that had served').source}|^(lock-revived|write-lost): a rollback of etcd-(recover|restore-[a-z]+)$`,
+      `${ofRecovery('after a rollback of a restore that had served').source}|^(lock-revived|write-lost): a rollback of etcd-(recover|restore-[a-z]+)(, with a write|$)`,
     ),
     seeds: [317],
   },
   {
-    says: 'A start of stopped members says "Data loss: none" although another history has writes that they lack.',
-    failures: /^false-claim: (exactly|nothing-lost) in (a question|the result) of etcd-recover, among/,
+    says: 'A recovery says that nothing is lost, although another history has writes that its source lacks.',
+    failures:
+      /^false-claim: (exactly|nothing-lost) in (a question|the result) of etcd-(recover|restore-over), among/,
     seeds: [73, 185, 249, 703, 824, 906],
   },
   {
@@ -163,6 +164,11 @@ export const knownDefects: readonly KnownDefect[] = [
     says: 'A forced stop leaves a member running that the inventory lists as a spare, and it leads the restarted members.',
     failures: /^dead-end: member-unhealthy, with a disk/,
     seeds: [56303],
+  },
+  {
+    says: 'A recovery finds no source, although a forced stop has left a snapshot.',
+    failures: /^dead-end: quorum-data-lost, among/,
+    seeds: [75914],
   },
   {
     says: 'A forced stop is advised before most hosts boot, and is refused because they are off.',

@@ -51,10 +51,11 @@ export function endFaults(session: Session): boolean {
 }
 
 function correctInventory(session: Session): boolean {
-  const { members } = session.judge.cluster()
+  const { members, leftOut = [] } = session.judge.cluster()
   const listed = servedDatabases(session.world)[0]?.members ?? []
   const wrong = listed.filter(
-    ({ name, peerHost }) => name in members && members[name] !== peerHost && peerHost !== 'localhost',
+    ({ name, peerHost }) =>
+      name in members && members[name] !== peerHost && !['localhost', ...leftOut].includes(peerHost),
   )
   if (wrong.length === 0) return false
   const correct = (byName: Record<string, string>, spares: string[]) => {
