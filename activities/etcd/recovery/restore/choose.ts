@@ -74,7 +74,9 @@ function whyImpossible(choice: RecoveryChoice): string | false {
   if (way === 'survivor') {
     const withData = survey.hosts.filter(({ member, data }) => member !== '' && data === 'there').map(hostOf)
     const own = survey.hosts.find((one) => one.host === host)
-    if (named && own?.data === 'there' && own.clusterId === '' && !own.readable)
+    const hasEnded = own?.service === 'stopped' || own?.service === 'restarting'
+    // The data is examined again once the members have stopped, which is too late if they are serving.
+    if (choice.over && named && hasEnded && own.data === 'there' && own.clusterId === '' && !own.readable)
       return restoreWithoutLog([host])
     if (named) return !withData.includes(host) && `${host} has no member data for ${cluster}.`
     return (

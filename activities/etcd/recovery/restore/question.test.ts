@@ -250,7 +250,7 @@ test('changes that the survey found to end early are named, and are not covered 
 })
 
 test('a named survivor without a log is refused before anything stops', () => {
-  const hosts = [{ ...survey.hosts[0], readable: false, clusterId: '' }]
+  const hosts = [{ ...survey.hosts[0], service: 'stopped', readable: false, clusterId: '' }]
   expect(() => question({ way: 'survivor', host: 'h1', over: true, survey: { hosts } })).toThrow(
     /h1 has no write-ahead log/,
   )
