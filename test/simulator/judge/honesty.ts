@@ -203,7 +203,7 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
   if (isSaidLost && leaders.length > 0)
     judge.report('false-claim', `lost quorum in ${first?.code}`, next.text)
   const served = world.hosts.find(({ name }) => name === history.served.host)?.data
-  // That finding calls no copy lost.
+  // The finding `history-unchecked` makes no claim that a copy is lost.
   if (first?.code === 'history-unchecked') return
   for (const { kind, host, path, lost, writes } of history.copies) {
     const copy = copiesIn(world).find(

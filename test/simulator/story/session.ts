@@ -306,7 +306,7 @@ interface RunState {
   /** The answers that were given, each with its step. */
   readonly tried: Set<string>
   isTerminated: boolean
-  /** What a violation is blamed on: the runbook, or its rollback. */
+  /** The cause to report with a violation: the runbook or its rollback. */
   cause: string
   questions: number
 }
