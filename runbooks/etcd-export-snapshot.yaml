@@ -37,7 +37,7 @@ checks:
         with: { hash: false }
       - name: the cluster has not lost writes
         assert:
-          - that: steps.survey.findings.all(f, f.code != "writes-lost")
+          - that: steps.survey.findings.all(f, !(f.code in ["writes-lost", "history-unchecked"]))
             else: Set time to a moment before the loss. ${{ steps.survey.advice[0] }}
   - name: the backups contain that time or revision
     if: inputs.time != "" || inputs.revision > 0

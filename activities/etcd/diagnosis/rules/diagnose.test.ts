@@ -105,6 +105,15 @@ test.each<[string, Sample, string, string]>([
     'person etcd-restore-over host=h1 acknowledgeUnreachable=h3',
   ],
   [
+    'two unknown member IDs do not make a copy',
+    oneDown(
+      { ...stopped, memberId: '', walElsewhere: 'It is elsewhere.' },
+      { host: { h3: { memberId: '' } } },
+    ),
+    'member-stopped',
+    `run ${start}`,
+  ],
+  [
     'the original data has returned',
     withCopy({ kind: 'backup', superseded: true }),
     'writes-lost',

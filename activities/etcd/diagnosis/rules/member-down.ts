@@ -76,7 +76,7 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
     : []
   const later = start.map(afterRepair)
   if (standing === 'repair') return judgeRepair(seen, host, ended, later)
-  const twin = hasQuorum ? twinOf(seen, host) : undefined
+  const twin = hasQuorum && host.memberId !== '' ? twinOf(seen, host) : undefined
   if (twin) {
     const obstacles = `${twin.host} has a copy of its data. Stop etcd there, and move that data directory aside.`
     return found('member-start-blocked', { ...ended, obstacles }, ...later)
