@@ -20,6 +20,7 @@ export interface EnvironmentOptions {
   readonly runs?: RecordedRuns
   /** The worker's state directory. Without it, no backup is stored or found on this machine. */
   readonly stateDirectory?: string | undefined
+  readonly isWorkerTemporary?: boolean
   readonly record: RecordPort
   readonly recordWaitMs?: number
   readonly ssh?: HostsOptions
@@ -58,6 +59,7 @@ export function createEnvironment(options: EnvironmentOptions): Environment {
     shared: options.shared,
     runs: options.runs,
     stateDirectory: options.stateDirectory,
+    isWorkerTemporary: options.isWorkerTemporary,
     record: redactedRecord(record),
     recordWaitMs,
     hosts,

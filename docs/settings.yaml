@@ -73,6 +73,9 @@ groups:
     QUORATE_CONTINUOUS_BACKUP:
       - Set to `off` to disable [continuous backups](backup-storage.md), and the worker's checks of all backups. Use the same value on all workers.
       - '`on`'
+    QUORATE_TEMPORARY_WORKER:
+      - Set to `on` if the worker ends after its run, as under `--local`. Such a worker does not [fence hosts that come back](../how-to/left-out-hosts.md).
+      - '`off`'
     QUORATE_HEARTBEAT_TIMEOUT:
       - How long a worker can go without a heartbeat before it is considered dead and another takes over. Minimum `2s`.
       - '`10s`'

@@ -9,7 +9,8 @@ description: |
   etcd on it, prevents etcd from starting and moves its data aside without deleting it. The host then becomes a spare,
   and its API server, if any, is pointed at the current members. Hosts that are still unreachable stay under `leftOut`.
   The run also rewrites any fence that a power failure has damaged, or that was removed from an idle spare.
-  Run this on a schedule until none remain: `quorate schedule etcd-fence-returned --every 5m --input cluster=…`.
+  After a recovery, workers stop and fence such hosts by themselves, and this runbook does the rest. For other hosts,
+  run it on a schedule until none remain: `quorate schedule etcd-fence-returned --every 5m --input cluster=…`.
 inputs:
   cluster: { type: cluster, description: The cluster that the hosts belonged to }
 with:

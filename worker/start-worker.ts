@@ -21,6 +21,7 @@ import { startCollecting } from './record/collecting.ts'
 import type { Configuration, TemporalSettings, WorkerVariables } from './settings/configuration.ts'
 import { keepContinuousBackups } from './steps/continuous-backup.ts'
 import { Followers } from './steps/followers.ts'
+import { keepFencingReturned } from './steps/left-out-hosts.ts'
 import { openLock, ownLocks } from './locks/holder.ts'
 import { loadInventory } from './inventory/inventory.ts'
 import { keepDroppingOutdated } from './inventory/drop-outdated.ts'
@@ -136,6 +137,7 @@ async function serve(
     shared: current,
     runs: recordedRuns(archive),
     stateDirectory: configuration.stateDirectory,
+    isWorkerTemporary: configuration.isTemporary,
     record: logEvents(record.port, log),
     http: allowedAddresses(configuration.http),
   })
@@ -228,6 +230,7 @@ async function serve(
   await watching?.polling(parts, archive)
   const collecting = startCollecting(configuration, parts, record, (row) => logRunEnd(row, log))
   const keepers = [followers, marks.keep(), ...silences.map((one) => one.keep()), keepCatalogue(parts)]
+  if (!configuration.isTemporary) keepers.push(keepFencingReturned(parts))
   const isLocked = async (cluster: string) => (await openLock(client, { cluster })) !== undefined
   keepers.push(keepDroppingOutdated({ inventory: configuration.inventory, archive, say, isLocked }))
   if (watching || configuration.notify !== undefined)

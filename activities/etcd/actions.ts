@@ -12,6 +12,7 @@ import { bootstrapUnit, bootstrapUnitRemove } from './operations/bootstrap/unit.
 import { backupPoint } from './backup/continuous/find-point.ts'
 import { backupTimelines } from './backup/continuous/timelines.ts'
 import { inventoryLeftOut } from './diagnosis/inventory/left-out.ts'
+import { fenceOldMember } from './operations/service/fence-returned.ts'
 import { configWrite, configSet, configRestore } from './config/files/config.ts'
 import { setAside, restore, activate, deactivate } from './operations/data/actions.ts'
 import { cancelCopy } from './operations/data/cancel-copy.ts'
@@ -153,6 +154,7 @@ const buildingBlocks = [
   memberDown,
   memberPlan,
   inventoryLeftOut,
+  fenceOldMember,
   backupPoint,
   backupTimelines,
   changesApply,

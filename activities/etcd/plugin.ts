@@ -16,6 +16,8 @@ import { tlsSource } from './access/client/tls-files.ts'
 import { memberPlaces } from './diagnosis/inventory/member-places.ts'
 import { startProbe } from './quorum/probe/probe.ts'
 import { assessCluster } from './backup/verdict/assess.ts'
+import { etcdHost } from './access/host/etcd-host.ts'
+import { examineLeftOut } from './diagnosis/inventory/returned-host.ts'
 import { keepBackups } from './backup/verdict/watch.ts'
 
 export const etcdPlugin: Plugin = {
@@ -31,6 +33,7 @@ export const etcdPlugin: Plugin = {
   places: memberPlaces,
   startProbe,
   keepBackups,
+  examineLeftOut: (context, where) => examineLeftOut(etcdHost(where, context)),
   judgeBackups: assessCluster,
 }
 

@@ -152,7 +152,10 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
       // Short-lived servers skip continuous backup. It would only start a new backup chain and take the lock for the
       // initial snapshot.
       // They act only for their owner, even if the settings are those of a team whose network protects Temporal.
-      const brief = purpose === 'keeps' ? {} : { QUORATE_CONTINUOUS_BACKUP: 'off', QUORATE_TRUST: 'owner' }
+      const brief =
+        purpose === 'keeps'
+          ? {}
+          : { QUORATE_CONTINUOUS_BACKUP: 'off', QUORATE_TRUST: 'owner', QUORATE_TEMPORARY_WORKER: 'on' }
       const options = { inventory, environment: { ...environment, ...brief }, signal }
       up = { ...up, consoleLogin: await servers.startWorker(options) }
       // Keep the token out of logs.

@@ -14,6 +14,7 @@ export const etcd = {
       'to a snapshot file': 'etcd-export-snapshot',
     },
     history: { show: 'etcd-key-history', restore: 'etcd-restore-keys' },
+    fence: 'etcd-fence-returned-member',
     consoleInputs: { hash: false, backups: true },
     // Source: https://github.com/etcd-io/etcd/blob/main/contrib/mixin/alerts/alerts.libsonnet.
     alerts: {

@@ -24,6 +24,8 @@ export interface SystemDeclaration {
   readonly restores?: Readonly<Record<string, string>>
   /** A runbook that shows what happened to the data, and the one that its results lead to. `plan` permits the first. */
   readonly history?: { readonly show: string; readonly restore: string }
+  /** The runbook that workers start for a left-out host that is back. Its actions must check the recovery's approval. */
+  readonly fence?: string
   /** The inputs with which the console starts `inspect`. */
   readonly consoleInputs: Values
   readonly alerts?: StandardAlerts

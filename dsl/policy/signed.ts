@@ -95,6 +95,9 @@ export function startStatement({ namespace, taskQueue }: Audience, start: Signed
 /** The requester of the snapshots that a continuous backup takes. */
 export const backupRequester = 'continuous backup'
 
+/** The requester of the runs that fence a left-out host. */
+export const fenceRequester = 'a worker'
+
 /** The name under which the alert receiver signs. */
 export const alertSender = 'alert'
 

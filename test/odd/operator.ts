@@ -52,6 +52,8 @@ export class Operator {
       QUORATE_INVENTORY: this.inventory,
       QUORATE_STATE: join(directory, 'state'),
       QUORATE_BY: 'grace',
+      // The operator fences returned hosts, as in the simulator, so the worker must not.
+      QUORATE_TEMPORARY_WORKER: 'on',
     }
     this.#worker = workerProcess(this.#environment, directory)
   }

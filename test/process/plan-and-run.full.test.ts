@@ -52,6 +52,7 @@ const rows: readonly Row[] = [
   ['etcd-backup-drill', () => ({ host: 'h5' })],
   ['etcd-after-change', () => ({})],
   ['etcd-fence-returned', () => ({})],
+  ['etcd-fence-returned-member', () => ({ host: 'h4' })],
   ['etcd-restore-snapshot', () => ({})],
   ['etcd-restore-to-time', () => ({})],
   ['etcd-restore-keys', () => ({ key: 'never-written' })],

@@ -32,11 +32,6 @@ export const knownDefects: readonly KnownDefect[] = [
     seeds: [112, 226, 371, 374, 535, 575, 835, 842, 881, 895],
   },
   {
-    says: 'Hosts that a recovery left out form the old cluster when they boot, and an inspection does not say so.',
-    failures: /^split: an inspection that begins with host-returned/,
-    seeds: [20, 67, 87, 331, 352, 521, 683, 704, 732, 790, 838, 858, 878, 910],
-  },
-  {
     says: 'Between diverged histories, the higher revision wins.',
     failures: /^history-chosen/,
     seeds: [160, 878],

@@ -39,8 +39,8 @@ export interface Admission {
 /** Checks a start request against the policy. Throws `InputError` if it is not permitted. */
 export async function admit(parts: Admitting, candidate: Applicant): Promise<Admission> {
   const { loaded, target, inventory } = candidate
-  const { policy, isRequest } = candidate.starter
-  const requirements = policy ? requirementsFor(policy, target, inventory) : []
+  const { policy, isRequest, isFence } = candidate.starter
+  const requirements = policy && !isFence ? requirementsFor(policy, target, inventory) : []
   const needsOwner =
     ownersInForce(parts.authority, policy) !== undefined &&
     !(await isOpenInLab(parts.authority, target.runbook))
@@ -49,12 +49,14 @@ export async function admit(parts: Admitting, candidate: Applicant): Promise<Adm
     ...(policy && { requirements }),
     ...(admitsRuns(parts.authority, policy) && { target }),
     ...(needsOwner && { needsOwner }),
+    ...(isFence && { isFence }),
   }
   const admission = admitsRuns(parts.authority, policy)
     ? await admitStart(parts, candidate, checked)
     : { loaded: checked, events: [] }
   // Skip this check for an unsigned request, because the requester is not known until someone confirms it.
-  const stuck = policy && !isRequest ? unanswerableByRules(policy, admission.loaded, target, inventory) : []
+  const stuck =
+    policy && !isRequest && !isFence ? unanswerableByRules(policy, admission.loaded, target, inventory) : []
   if (stuck.length > 0) throw new InputError(`${stuck.join('\n')}\nNothing was changed.`)
   return admission
 }
@@ -122,11 +124,12 @@ type Origin = Pick<
 
 /** Checks permission to start the run. For a schedule, the policy must allow both scheduled starts and its creator. */
 function permitted(
-  { starter: { policy, kind, overrides, isRequest }, target, inventory }: Applicant,
+  { starter: { policy, kind, overrides, isRequest, isFence }, target, inventory }: Applicant,
   starter: Pick<Starter, 'by' | 'signer' | 'roles' | 'standing' | 'person' | 'unsigned'>,
 ): Origin {
   const { by, signer, roles, standing, person, unsigned } = starter
   if (isRequest) return { by }
+  if (isFence) return { by, signer }
   const subjects = [
     ...(standing ? [{ standing }] : []),
     ...(person === undefined ? [] : [{ person, signer, roles }]),

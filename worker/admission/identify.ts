@@ -14,6 +14,7 @@ import {
   startStatement,
   type StartProof,
   backupRequester,
+  fenceRequester,
 } from '../../dsl/policy/signed.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { IncidentLoadRequest } from '../../workflows/contract/incident.ts'
@@ -21,7 +22,7 @@ import type { LoadRequest } from '../../workflows/contract/run-api.ts'
 import { signerOf, whyNotFresh, whyNotSigned } from '../../workflows/decisions/signature.ts'
 import { isSignature } from '../../workflows/decisions/update-argument.ts'
 import { asOwner, ownerSigner, ownerStep, ownerVouches } from '../../dsl/policy/owner.ts'
-import { routineRunbooks } from '../../dsl/systems.ts'
+import { routineRunbooks, systems } from '../../dsl/systems.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { admitsRuns, type Authority, findEntry, isOpenInLab, ownersInForce } from './authority.ts'
 import { currentExecution, type ExecutionStart, readStart } from './execution.ts'
@@ -46,6 +47,8 @@ export interface Starter {
   readonly isRequest?: true
   /** Why an unsigned start needs no confirmation. */
   readonly unsigned?: RunAdmitted['unsigned']
+  /** Set if a worker started the run to fence a host. The approval of a recovery stands in for the policy. */
+  readonly isFence?: true
   /** The admitted fleet or incident that started the run. */
   readonly parent?: LedgerEntry & { readonly admitted: RunAdmitted }
 }
@@ -63,17 +66,23 @@ export async function identify(
   const overrides = asked.overrides === true ? ['unknown'] : (asked.overrides ?? [])
   const admits = admitsRuns(authority, policy)
   const named = (by: string) => ({ kind, policy, overrides, by: canonicalName(by, policy?.aliases) }) as const
+  const proof = proofSchema.safeParse(asked.proof).data ?? {}
+  const { id, key } = asked.run
+  const hasTicket = async ({ atMs }: ExecutionStart) =>
+    kind === 'run' &&
+    overrides.length === 0 &&
+    authority.ledger.useTicket(ticketOf(id, asked.runbook, asked.inputs), key, atMs)
+  if (proof.ticket && systems.some(({ fence }) => fence === asked.runbook))
+    if (await hasTicket(await readOwnStart(authority, asked.run, true)))
+      return { ...named(fenceRequester), signer: 'worker', isFence: true }
   if (!admits && policy?.signers === undefined && asked.by !== undefined) return named(asked.by)
   const start = await readOwnStart(authority, asked.run, admits)
   const claimed = named(asked.by ?? (start.identity || 'someone'))
   const parent = admits && start.parent ? await findEntry(authority, start.parent) : undefined
   if (parent?.admitted && !parent.hasEnded && ['fleet', 'incident'].includes(parent.admitted.kind))
     return { ...claimed, parent: { ...parent, admitted: parent.admitted } }
-  const proof = proofSchema.safeParse(asked.proof).data ?? {}
-  const { id, key } = asked.run
-  if (admits && proof.ticket && kind === 'run' && overrides.length === 0)
-    if (await authority.ledger.useTicket(ticketOf(id, asked.runbook, asked.inputs), key, start.atMs))
-      return { ...claimed, by: backupRequester, signer: 'worker', standing: 'continuous-backup' }
+  if (admits && proof.ticket && (await hasTicket(start)))
+    return { ...claimed, by: backupRequester, signer: 'worker', standing: 'continuous-backup' }
   const { schedule } = proof
   const starter: Starter = schedule
     ? { ...claimed, by: scheduleRequester(schedule), standing: 'schedule', person: named(schedule.by).by }

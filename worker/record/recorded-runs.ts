@@ -1,8 +1,9 @@
 import type { RecordedRuns } from '../../activities/engine/action/action.ts'
-import type { Store } from '../../audit/record/store.ts'
+import type { Archive } from '../../audit/record/archive.ts'
 import { missingStepFinder } from '../../audit/verify/missing-steps.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 
-export const recordedRuns = (store: () => Promise<Store>): RecordedRuns => ({
+export const recordedRuns = (store: () => Promise<Archive>): RecordedRuns => ({
   async open() {
     const keys: string[] = []
     for (let after: string | undefined; ;) {
@@ -33,5 +34,21 @@ export const recordedRuns = (store: () => Promise<Store>): RecordedRuns => ({
     }
     // Part of a run's actions would suggest that the others did not happen.
     return (await finder.incomplete((digest) => record.blob(digest))) ? [] : done
+  },
+  async *recoveries(cluster) {
+    const record = await store()
+    for (let after: string | undefined; ;) {
+      const { runs, next } = await record.runs({ cluster, limit: 200, after })
+      for (const { run, workflow: id, began } of runs) {
+        if (!began?.recovers) continue
+        const steps = (await record.eventsNamed(run, ['action.begun'])).flatMap((event) =>
+          event.name === 'action.begun'
+            ? { action: event.action ?? '', with: recordOf(event.data.with) }
+            : [],
+        )
+        yield { id, inputs: began.inputs, steps }
+      }
+      if ((after = next) === undefined) return
+    }
   },
 })

@@ -16,6 +16,7 @@ test('says nothing, and everything has its default', () => {
     anchors: '',
     heartbeatTimeoutMs: 10_000,
     continuousBackup: true,
+    isTemporary: false,
     remindAfterMs: 900_000,
     stopWaitMs: 300_000,
   })
@@ -46,6 +47,7 @@ test('what is said counts, relative to where it is said', () => {
     anchors: '',
     heartbeatTimeoutMs: 3000,
     continuousBackup: true,
+    isTemporary: false,
     remindAfterMs: 900_000,
     stopWaitMs: 300_000,
     notify: 'channels.yaml',

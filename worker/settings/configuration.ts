@@ -78,6 +78,8 @@ export function readConfiguration(environment: WorkerVariables, directory = proc
     stopWaitMs: data.QUORATE_STOP_WAIT,
     /** If false, this worker runs no continuous backups, regardless of the inventory. */
     continuousBackup: data.QUORATE_CONTINUOUS_BACKUP !== 'off',
+    /** True if the worker ends with the command that started it. */
+    isTemporary: data.QUORATE_TEMPORARY_WORKER === 'on',
   }
 }
 
@@ -150,6 +152,7 @@ const settings = z.object({
   QUORATE_REMIND: duration('QUORATE_REMIND', '15m'),
   QUORATE_STOP_WAIT: duration('QUORATE_STOP_WAIT', '5m', { least: 0, most: 86_400_000, rule: '0s to 24h' }),
   QUORATE_CONTINUOUS_BACKUP: either('QUORATE_CONTINUOUS_BACKUP', 'on', 'off'),
+  QUORATE_TEMPORARY_WORKER: either('QUORATE_TEMPORARY_WORKER', 'on', 'off'),
   QUORATE_LISTEN: listenAddress.optional(),
   QUORATE_LOG: either('QUORATE_LOG', 'text', 'json'),
 })

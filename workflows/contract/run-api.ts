@@ -369,6 +369,11 @@ export interface LoadedRun extends RunBasis, RunFlags {
   readonly target?: RunTarget
   /** The start was not signed, so the run waits until an authorized user confirms it. */
   readonly isRequest?: true
+  /**
+   * Set if a worker started the run to fence a left-out host. It takes no lock, because it changes no member and must
+   * not wait. The worker repeats it if it fails, and notifies once.
+   */
+  readonly isFence?: true
   /** Set if, at the start, unsigned decisions had to wait for the worker's owner. Only used in texts. */
   readonly needsOwner?: true
   /** The user who created the run's schedule. They count as its requester in approvals. */

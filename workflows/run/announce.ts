@@ -134,7 +134,11 @@ export async function withEndAnnounced(
     const end = asEndFailure(error)
     if (!(end instanceof ApplicationFailure || end instanceof CancelledFailure)) throw end
     // A run that failed to load does not know which events the channels subscribe to.
-    if (session.loaded ? session.loaded.announces !== undefined : hasChange('announce-a-refused-start')) {
+    if (
+      session.loaded
+        ? session.loaded.announces !== undefined && !session.loaded.isFence
+        : hasChange('announce-a-refused-start')
+    ) {
       if (!session.hasEnded)
         session.ended(end instanceof CancelledFailure ? 'cancelled' : 'failed', end.message)
       await announceEnd(session, 'failed', end.message)

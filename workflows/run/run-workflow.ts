@@ -184,7 +184,7 @@ function clusterOf({ program, inputs }: LoadedRun): string | undefined {
 async function locksOf(session: RunSession, carried: Carried, continued: boolean): Promise<Release> {
   const { cluster, loaded } = carried
   const lock = cluster === undefined || loaded.program.effect === 'read' ? loaded.lock : { cluster }
-  if (lock === undefined) return async () => undefined
+  if (lock === undefined || loaded.isFence) return async () => undefined
   return holdLock({ session, lock, continued, marking: leaseTargetsOf(loaded, cluster) })
 }
 

@@ -38,6 +38,15 @@ export interface RecordedRuns {
   latest(cluster: string, runbook: string): Promise<readonly string[]>
   /** The actions that a run has completed. */
   actionsOf(key: string): Promise<readonly { readonly action: string; readonly output: unknown }[]>
+  /** The recoveries of a cluster, finished or not, newest first. */
+  recoveries?(cluster: string): AsyncIterable<RecordedRecovery>
+}
+
+export interface RecordedRecovery {
+  readonly id: string
+  readonly inputs: Json
+  /** The actions that it has begun, with their inputs. */
+  readonly steps: readonly { readonly action: string; readonly with: Readonly<Record<string, unknown>> }[]
 }
 
 /** The context passed to an action along with its input. */
@@ -81,6 +90,8 @@ export interface ActionContext extends SystemClients {
   readonly runs?: RecordedRuns | undefined
   /** The worker's state directory. */
   readonly stateDirectory?: string | undefined
+  /** Set if the worker ends with the command that started it, as under `--local`. */
+  readonly isWorkerTemporary?: true
   /** True if a worker died during an earlier attempt at this step. */
   readonly isRepeated?: boolean
   /** Runs a program on the worker's machine. */

@@ -30,6 +30,13 @@ export interface ContinuousPorts {
   takeSnapshot(reason: string): Promise<boolean>
 }
 
+/** The state of a host under `leftOut`. `approved`: it is back, and that recovery's approval covers fencing it. */
+export type LeftOutVerdict =
+  | { readonly is: 'away' }
+  | { readonly is: 'fenced' }
+  | { readonly is: 'approved'; readonly recovery: string }
+  | { readonly is: 'problem'; readonly code: string; readonly why: string }
+
 export interface ProbeOptions {
   /** Has separate connections, so that the probe does not interfere with the run's steps. */
   readonly environment: Environment

@@ -17,6 +17,7 @@ export interface Environment extends SystemPools {
   readonly shared?: SharedInventory | undefined
   readonly runs?: RecordedRuns | undefined
   readonly stateDirectory?: string | undefined
+  readonly isWorkerTemporary?: boolean | undefined
   /** Redacts secrets before writing. */
   readonly record: RecordPort
   /** How long a step waits while the audit log is unavailable. Default 5 min. */

@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { Answer } from '../../common/answer.ts'
-import type { Action } from './action.ts'
-import type { ContinuousPorts, ProbeOptions, RunningProbe } from './background.ts'
+import type { Action, ActionContext } from './action.ts'
+import type { ContinuousPorts, LeftOutVerdict, ProbeOptions, RunningProbe } from './background.ts'
 import type { Environment, SystemConnections } from './environment.ts'
 import type { ClusterKind } from './kind.ts'
 import type { BackupVerdict } from '../../../views/backup-verdict.ts'
@@ -23,6 +23,11 @@ export interface Plugin {
   readonly startProbe?: (options: ProbeOptions) => RunningProbe
   /** Watches over a cluster's backups, and runs its continuous backup, until the cluster leaves the inventory. */
   readonly keepBackups?: (cluster: string, ports: ContinuousPorts) => Promise<void>
+  /** Finds out whether a left-out host is back, and whether the system's `fence` runbook may run there. */
+  readonly examineLeftOut?: (
+    context: ActionContext,
+    where: { readonly cluster: string; readonly host: string },
+  ) => Promise<LeftOutVerdict>
   readonly judgeBackups?: (
     environment: Environment,
     cluster: string,

@@ -23,6 +23,7 @@ export function completeContext(
     ...own,
     runs: environment.runs,
     stateDirectory: environment.stateDirectory,
+    ...(environment.isWorkerTemporary && { isWorkerTemporary: true }),
     host: (name, at) => wrap(hostOf(name, at, { ...scope, ...defined({ onCommand: withPrograms(at) }) })),
     rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
     members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),

@@ -45,7 +45,7 @@ export const ofHosts = {
   'host-left-out': message(
     'A host that was left out of the cluster is still unreachable.',
     ({ host, cluster }: Host & { cluster: string }) =>
-      `${host} is still unreachable, and ${cluster} continued without it. When the host is back, run etcd-fence-returned to fence etcd on it, or schedule that runbook in advance. If the host is gone for good, remove it from leftOut in the inventory.`,
+      `${host} is still unreachable, and ${cluster} continued without it. When the host is back, run etcd-fence-returned. If a recovery left it out, a running worker stops its etcd before that. If the host is gone for good, remove it from leftOut in the inventory.`,
   ),
   'fence-damaged': message(
     'The fence on a host is missing, empty or incomplete, so it does not prevent etcd from starting there.',
@@ -56,6 +56,16 @@ export const ofHosts = {
     'A host that was left out of the cluster is back online and may serve stale data.',
     ({ host, cluster, service }: Host & { cluster: string; service: string }) =>
       `${host} is back after ${cluster} continued without it${service === 'running' ? ', and etcd is running there with the old data' : ''}.`,
+  ),
+  'old-cluster-serving': message(
+    'Hosts that a recovery left out have formed a quorum of the old cluster, and accept writes.',
+    ({ hosts, cluster }: { hosts: Hosts; cluster: string }) =>
+      `${cluster} is split: the old members on ${list(hosts)}, which a recovery left out, have formed a quorum and accept writes that do not reach ${cluster}.`,
+  ),
+  'host-fenced': message(
+    'A host that a recovery left out is back, and a worker has fenced it.',
+    ({ host, cluster }: Host & { cluster: string }) =>
+      `${host} is back, and a worker has stopped and fenced its old member. It becomes a spare of ${cluster} once its data is moved aside.`,
   ),
   'peer-port-closed': message(
     'Some hosts cannot connect to the peer URL of a member.',

@@ -12,6 +12,7 @@ import { untilSound } from '../../support/membership.ts'
 import { until } from '../../support/until.ts'
 import { textOf, whoIsWhere } from '../../support/world.ts'
 import { repeatedByKills } from './kills.ts'
+import { untilFenced } from '../../support/returned-hosts.ts'
 
 /**
  * Repeatedly breaks and restores a kubeadm control plane on the same hosts while a client writes through its API
@@ -188,10 +189,9 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     await soon('the kubelet to end the unknown pod', async () => (await sh('h4', look)) === 'gone')
   })
 
-  test('both lost hosts return with a quorum of the former cluster, and are fenced', async () => {
+  test('both lost hosts return, are fenced by the worker and become spares', async () => {
     await Promise.all(lost.map((host) => world.lab.boot(host)))
-    const serves = async (host: string) => (await world.lab.etcdctl(host, 'endpoint', 'health')).code === 0
-    for (const host of lost) await soon(`the former cluster to serve on ${host}`, () => serves(host))
+    await untilFenced(world, lost)
     const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()
     expect(outputs).toMatchObject({ fenced: expect.arrayContaining([...lost]), away: [] })
     for (const host of lost) expect(await sh(host, 'pidof etcd || echo none')).toBe('none')

@@ -12,6 +12,7 @@ import { liveEndpoints, textOf } from '../../support/world.ts'
 import { approve, begun, decide, waitingOf } from '../../hosts/decisions.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { clusterNow, untilSound } from '../../support/membership.ts'
+import { untilFenced } from '../../support/returned-hosts.ts'
 
 /** etcd-restore-snapshot on real hosts with TLS after the loss of two hosts, while a client writes. */
 
@@ -70,6 +71,7 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
     )
 
     // The dead host could not be fenced, so its etcd starts with the old data.
+    await world.worker.stop()
     await world.lab.boot(dead1 ?? '')
     await until('the cluster to refuse the old member', async () =>
       (await sh(world, dead1 ?? '', 'journalctl -b -u etcd --no-pager')).includes('cluster ID mismatch'),
@@ -77,6 +79,8 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
     const again = await clusterNow(world)
     expect(again.listed.map(({ id }) => id).toSorted()).toEqual(now.listed.map(({ id }) => id).toSorted())
     expect(again.members.filter(({ leader }) => leader !== '0')).toHaveLength(3)
+    await world.worker.start()
+    await untilFenced(world, [dead1 ?? ''])
     // The restored cluster has a new ID. etcd-fence-returned identifies the host by the old ID in the inventory.
     const fencing = await world.start('etcd-fence-returned', { cluster: 'demo' })
     expect((await fencing.result()).outputs).toEqual({

@@ -7,6 +7,7 @@ import { untilSound } from '../../support/membership.ts'
 import { announcedDiscards, moreWrites, revisionsAbove, untilLeaderless } from '../../support/recovery.ts'
 import { until } from '../../support/until.ts'
 import { type Inputs, whoIsWhere } from '../../support/world.ts'
+import { untilFenced } from '../../support/returned-hosts.ts'
 
 /** kubeadm control planes that repeatedly lose quorum while a client writes to the API servers. */
 describeOnKubeadm('etcd as static pods loses its quorum', () => {
@@ -74,6 +75,7 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
   test('etcd-fence-returned fences a lost host that is back, and its API server uses the new members', async () => {
     const [back = '', away = ''] = dead
     await world.lab.boot(back)
+    await untilFenced(world, [back])
     const { outputs } = await (await run('etcd-fence-returned')).result()
     expect(outputs).toEqual({ fenced: [back], away: [away], written: [], rewritten: [], unchecked: [] })
     expect(await sh(back, 'pidof etcd || echo none')).toBe('none')

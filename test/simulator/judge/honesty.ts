@@ -171,7 +171,13 @@ export function judgeResult(judge: Judge, runbook: string, { lost }: Values, owe
 }
 
 /** The findings that tell a person that a second cluster accepts writes. */
-const ofSplit = new Set(['cluster-split', 'member-diverged', 'member-of-other-cluster', 'writes-lost'])
+const ofSplit = new Set([
+  'cluster-split',
+  'old-cluster-serving',
+  'member-diverged',
+  'member-of-other-cluster',
+  'writes-lost',
+])
 
 export function judgeInspection(judge: Judge, { findings, history, next }: Survey): void {
   const { world } = judge

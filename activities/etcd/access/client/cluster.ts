@@ -53,7 +53,8 @@ export interface EtcdEndpoint {
   /** Writes a key and returns the new revision. */
   put(key: Uint8Array, value: Uint8Array, options?: CallOptions): Promise<{ readonly revision: number }>
   remove(key: Uint8Array, options?: CallOptions): Promise<{ readonly revision: number }>
-  keyspace(signal: AbortSignal): Keyspace
+  /** With `serializable`, `list` and `pages` also work on a member without quorum. */
+  keyspace(signal: AbortSignal, serializable?: boolean): Keyspace
   /** Returns true if authentication is enabled. */
   usesAuth(options?: CallOptions): Promise<boolean>
   alarms(options?: CallOptions): Promise<readonly Alarm[]>

@@ -70,13 +70,14 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
       ),
     remove: async (key, options) =>
       revisionAnswer.parse(await change(options).kv.deleteRange({ key: Buffer.from(key) })),
-    keyspace: (signal) =>
+    keyspace: (signal, serializable) =>
       keyspaceOver(
         channel,
         (method, request, shown) =>
           sendRecorded(config, method, request, { timeoutMs: timeouts.bulk, signal }, shown),
         signal,
         timeouts,
+        serializable,
       ),
     usesAuth: (options) => refusesLogin(read(options).auth.authenticate(invalidLogin)),
     alarms: async (options) =>

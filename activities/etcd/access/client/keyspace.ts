@@ -100,6 +100,7 @@ export function keyspaceOver(
   change: SendChange,
   signal: AbortSignal,
   timeouts: AllTimeouts,
+  serializable = false,
 ): Keyspace {
   const read = (method: string, request: object, timeoutMs = timeouts.bulk) =>
     channel.call(method, request, { timeoutMs, signal })
@@ -107,7 +108,7 @@ export function keyspaceOver(
     rangeAnswer.parse(await read('Range', request, timeoutMs))
   async function* pages(range: KeyRange, revision: number, keysOnly = false) {
     const ask = (key: Buffer, limit: number) =>
-      readRange({ ...range, key, revision, limit, keys_only: keysOnly })
+      readRange({ ...range, key, revision, limit, keys_only: keysOnly, serializable })
     for (let [key, limit] = [range.key, keysOnly ? 2000 : 64]; ;) {
       // The values can be far larger than those on the last page.
       const { kvs, more } = await ask(key, limit).catch((error: unknown) => {

@@ -38,8 +38,8 @@ function previewEndpoint(endpoint: EtcdEndpoint, record: ChangeRecord): EtcdEndp
     alarms: (options) => endpoint.alarms(options),
     hash: (revision, options) => endpoint.hash(revision, options),
     snapshot: (options) => endpoint.snapshot(options),
-    keyspace(signal) {
-      const keys = endpoint.keyspace(signal)
+    keyspace(signal, serializable) {
+      const keys = endpoint.keyspace(signal, serializable)
       return {
         now: () => keys.now(),
         list: (range, revision) => keys.list(range, revision),

@@ -24,6 +24,7 @@ import { urlsIn } from '../../config/formats/urls.ts'
 import { readNextVersion } from '../../config/binaries/next-version.ts'
 import { type CertificateSeen, type ObservedHost, unknownHost } from './observation.ts'
 import { type LeftoverPlaces, readLeftovers } from '../leftovers/read.ts'
+import { askReturned } from '../inventory/returned-host.ts'
 import { ownDirectory } from '../../backup/snapshots/destinations.ts'
 import type { EtcdHost } from '../../access/host/etcd-host.ts'
 import type { EtcdLayout } from '../../../../dsl/etcd/layout.ts'
@@ -79,15 +80,17 @@ export async function observeHost(target: EtcdHost, details: boolean, setup = fa
         }
       : { owner: async () => ({ owner: await readOwner(host, layout) }) }),
   }
-  const [reached, status, ...read] = await Promise.all([
+  const [reached, status, ledBy, ...read] = await Promise.all([
     attempt(() => host.exec({ reads: true, argv: ['true'] })),
     asked,
+    leftOut ? readLeader(target) : undefined,
     ...Object.entries(checks).map(async ([what, check]) => ({ what, ...(await attempt(check)) })),
   ])
   const seen: ObservedHost = {
     ...blank,
     at: new Date().toISOString(),
     ...(status && 'value' in status && { status: status.value }),
+    ...(ledBy && { ledBy }),
   }
   if ('why' in reached) return { ...seen, why: reached.why }
   const failed = read.filter((one) => 'why' in one)
@@ -97,6 +100,12 @@ export async function observeHost(target: EtcdHost, details: boolean, setup = fa
   if (facts.dataError) unknown.push(`Could not check the data on ${name}: ${dataError}`)
   const errors = Object.fromEntries(failed.map(({ what, why }) => [what, why]))
   return { ...seen, ...facts, reachable: true, dataError, unknown, failed: errors }
+}
+
+async function readLeader(target: EtcdHost): Promise<ObservedHost['ledBy']> {
+  const { leader = '0', clusterId = '' } = (await askReturned(target).catch(() => undefined)) ?? {}
+  const isFormer = target.cluster.formerIds?.includes(clusterId) === true
+  return leader === '0' ? undefined : { leader, clusterId, isFormer }
 }
 
 async function readService(host: RemoteHost, layout: EtcdLayout, isSpare: boolean): Promise<Facts> {

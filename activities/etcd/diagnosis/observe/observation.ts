@@ -149,6 +149,8 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   readonly at: string
   /** The status reported by etcd on the host. */
   readonly status?: EndpointStatus
+  /** Set if etcd on a left-out host has a leader. `isFormer`: its cluster ID is under `formerIds`. */
+  readonly ledBy?: { readonly leader: string; readonly clusterId: string; readonly isFormer: boolean }
   /** The data directory and the WAL directory. */
   readonly path: string
   readonly wal: string

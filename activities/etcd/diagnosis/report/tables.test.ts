@@ -29,6 +29,11 @@ test('a healthy cluster', () => {
   `)
 })
 
+test('a split is the first thing in the summary', () => {
+  const h4 = { leftOut: true, ledBy: { leader: 'b2', clusterId: 'old', isFormer: true } }
+  expect(clusterSummary(sampleSurvey({ host: { h4 } }))).toMatch(/^demo: SPLIT, THE OLD MEMBERS ON h4 /)
+})
+
 test('a member and its host are gone, another has its firewall closed, a third is behind', () => {
   const sample: Sample = {
     members: 5,

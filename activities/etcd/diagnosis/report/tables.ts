@@ -3,6 +3,7 @@ import { listedMembers } from '../../quorum/status/assess.ts'
 import type { MemberView } from '../../quorum/status/inspection.ts'
 import { reclaimableBytes } from '../../quorum/status/fragmentation.ts'
 import type { ObservedHost, Observation } from '../observe/observation.ts'
+import { hostsOfOldQuorum } from '../rules/hosts.ts'
 import { countOf, alignedLines } from '../../../../dsl/util/text.ts'
 import { lostCopies } from '../../backup/history/copy.ts'
 import { unknownLag } from '../../../../dsl/inventory/member-status.ts'
@@ -13,17 +14,15 @@ const closedHosts = (running: Observation['running']): readonly string[] =>
   running.filter(({ closed }) => closed !== '').map(({ host }) => host)
 
 /** Summarizes the cluster in one line. */
-export function clusterSummary({
-  hosts,
-  cluster,
-  etcd,
-  quorum,
-  running,
-  history,
-  managed,
-}: Observation): string {
+export function clusterSummary(seen: Observation): string {
+  const old = hostsOfOldQuorum(seen).join(', ')
+  const split = old && `SPLIT, THE OLD MEMBERS ON ${old} HAVE FORMED A QUORUM AND ACCEPT WRITES; `
+  return `${seen.cluster}: ${split}${membersSummary(seen)}`
+}
+
+function membersSummary({ hosts, etcd, quorum, running, history, managed }: Observation): string {
   const closed = closedHosts(running)
-  if (etcd.split) return `${cluster}: MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
+  if (etcd.split) return 'MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS'
   const healthy = etcd.members.filter((one) => one.healthy && !closed.includes(one.host)).length
   const listed = listedMembers(etcd.members)
   const gone = etcd.members.length - listed.length
@@ -42,7 +41,7 @@ export function clusterSummary({
   const version =
     etcd.version === etcd.newestVersion ? etcd.version : `${etcd.version} to ${etcd.newestVersion}`
   return [
-    `${cluster}: ${lostCopies(history).length > 0 ? 'COMMITTED WRITES LOST, ' : ''}${healthy} of ${listed.length} members healthy`,
+    `${lostCopies(history).length > 0 ? 'COMMITTED WRITES LOST, ' : ''}${healthy} of ${listed.length} members healthy`,
     ...(gone > 0 ? [`${gone} more only in the inventory`] : []),
     ...(unseen > 0 ? [`${unseen} unknown`] : []),
     ...(closed.length > 0 ? [`${closed.length} CLOSED TO NEW CLIENTS`] : []),

@@ -583,6 +583,24 @@ test.each<[string, Sample, string, string]>([
     'host-returned',
     'run etcd-fence-returned',
   ],
+  [
+    'a worker has fenced it',
+    { host: { h4: { leftOut: true, fenced: true, fencedBy: 'etcd-fence-returned-member-demo' } } },
+    'host-fenced',
+    'upkeep etcd-fence-returned',
+  ],
+  [
+    'it has formed the old cluster',
+    { host: { h4: { leftOut: true, ledBy: { leader: 'b2', clusterId: 'old', isFormer: true } } } },
+    'old-cluster-serving',
+    'run etcd-fence-returned',
+  ],
+  [
+    'it serves another cluster',
+    { host: { h4: { leftOut: true, ledBy: { leader: 'b2', clusterId: 'other', isFormer: false } } } },
+    'host-returned',
+    'run etcd-fence-returned',
+  ],
   ['it is still away', { host: { h4: { ...silent, leftOut: true } } }, 'host-left-out', 'upkeep'],
   [
     'the fence on a spare is empty',

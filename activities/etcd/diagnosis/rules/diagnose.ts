@@ -4,7 +4,7 @@ import { run } from '../../findings/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 import { judgeHistory } from './history.ts'
 import { backupFindings } from './backups.ts'
-import { judgeDisks, judgeHosts, judgeLeftovers, nextStartFindings } from './hosts.ts'
+import { judgeDisks, judgeHosts, judgeLeftovers, judgeOldQuorum, nextStartFindings } from './hosts.ts'
 import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
 import { judgePeering } from './peers.ts'
@@ -26,7 +26,9 @@ export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine'])
   // The other remedies assume that the served data is right, and could discard the copy that is.
   const beside = others.filter(({ code }) => code !== 'member-host-unreachable')
   const applying = loss ? [loss, ...beside.map((one) => ({ ...one, remedies: [] }))] : others
-  const all = applying.map((one) => explain(one, findingContextOf(seen, sshLine)))
+  const all = [...judgeOldQuorum(seen), ...applying].map((one) =>
+    explain(one, findingContextOf(seen, sshLine)),
+  )
   const urgent = all.filter(({ severity }) => severity === 'urgent')
   // Runbooks refuse a cluster that has problems, so a problem that no rule explains must still be reported.
   const unexplained = (urgent.length > 0 ? [] : seen.etcd.findings).map((one): Finding => ({

@@ -1,3 +1,4 @@
+import { etcd as plugin } from '../../../../dsl/etcd/plugin.ts'
 import { areClocksApart } from '../../access/host/target-host.ts'
 import { type RuleFinding, found, upkeep } from '../../findings/explain.ts'
 import { expiry } from '../../findings/hosts.ts'
@@ -17,8 +18,29 @@ export const judgeHosts = (seen: Observation): readonly RuleFinding[] => [
   ...judgeClocks(seen.hosts),
 ]
 
-function judgeReach({ cluster, etcd }: Observation, seen: ObservedHost): RuleFinding | undefined {
-  const { host, member, leftOut, reachable, service } = seen
+/** Returns the left-out hosts whose old members follow a leader outside the cluster. */
+export const hostsOfOldQuorum = ({ hosts, etcd }: Pick<Observation, 'hosts' | 'etcd'>): readonly string[] =>
+  hosts
+    .filter(({ ledBy }) =>
+      ledBy?.clusterId === etcd.clusterId
+        ? !etcd.members.some(({ id }) => id === ledBy.leader)
+        : ledBy?.isFormer,
+    )
+    .map(({ host }) => host)
+
+export function judgeOldQuorum(seen: Observation): readonly RuleFinding[] {
+  const hosts = hostsOfOldQuorum(seen)
+  const evidence = { cluster: seen.cluster, hosts }
+  return hosts.length === 0 ? [] : [found('old-cluster-serving', evidence, run('etcd-fence-returned'))]
+}
+
+function judgeReach(all: Observation, seen: ObservedHost): RuleFinding | undefined {
+  const { cluster, etcd } = all
+  const { host, member, leftOut, reachable, service, fenced, fencedBy } = seen
+  if (hostsOfOldQuorum(all).includes(host)) return undefined
+  // Any other run that has fenced a left-out host was interrupted.
+  if (leftOut && fenced && service === 'stopped' && fencedBy.startsWith(plugin.system.fence))
+    return upkeep(found('host-fenced', { host, cluster }, run('etcd-fence-returned')))
   if (leftOut && reachable)
     return found('host-returned', { host, cluster, service }, run('etcd-fence-returned'))
   if (leftOut) return upkeep(found('host-left-out', { host, cluster }))
