@@ -15,16 +15,20 @@ checks:
   - id: before
     uses: etcd.survey
     with: { hash: false }
+  - set: # A member that was added or moved by hand runs on a host that the inventory lists as a spare.
+      own: >-
+        ${{ steps.before.hosts.filter(h, h.reachable && !h.leftOut && (h.member != "" ||
+        h.service == "running" && h.clusterId != "" && h.clusterId == steps.before.etcd.clusterId)) }}
   - set:
-      hosts: ${{ steps.before.hosts.map(h, h.member != "" && h.reachable, h.host) }}
-      running: ${{ steps.before.hosts.map(h, h.member != "" && h.service == "running", h.host) }}
+      hosts: ${{ vars.own.map(h, h.host) }}
+      running: ${{ vars.own.map(h, h.service == "running", h.host) }}
   - name: a member can be reached
     assert:
       - that: vars.hosts.size() > 0
         else: No host of ${{ inputs.cluster }} is reachable over SSH. ${{ steps.before.advice[0] }}
 
 steps:
-  - id: consent # The codes are those of a recovery's question, so etcd-restore-over does not ask twice.
+  - id: consent # The codes are those of a recovery's question, so a recovery does not ask twice.
     name: accept an outage of ${{ inputs.cluster }}
     onFailure: fail
     approve:

@@ -1,16 +1,22 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-recover
-title: Recover a cluster that has lost quorum
+title: Recover a cluster from any outage
 situation: The cluster has lost quorum
 description: |
-  Start with this runbook when quorum is lost. The run examines the remaining members, data directories, logs and
-  backups. It shows what each recovery method is known to lose, recommends one and asks for approval. If enough
-  members still have their data, it starts them again. Otherwise it restores the cluster from a survivor or a snapshot.
+  Use this when the cluster has lost quorum, serves the wrong data or has split. The run examines every copy of the data
+  and proposes the least that works: it starts what is stopped, finishes or undoes an interrupted restore, rebuilds the
+  cluster from a member's data, or restores a backup. It shows what would be lost and asks for approval. A cluster that
+  is serving is backed up and stopped only after that, and needs the permission for etcd-restore-over. If the copies have
+  diverged, the run lists them for you to choose. A restore also handles Patroni and a Kubernetes control plane.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to recover }
   way: { type: enum, values: [recommended, start, survivor, snapshot], default: recommended, description: The method }
+  host: { type: string, pick: host, default: '', description: 'The host whose data to use. Default: the best copy' }
+  directory: { type: string, default: '', description: A data directory on that host that was moved aside }
+  snapshotHost: { type: string, default: '', description: 'The host of a snapshot to restore, @BUCKET or @worker' }
+  snapshotPath: { type: string, default: '', description: Path of the snapshot on that host }
   acknowledgeUnreachable:
     type: list
     pick: host
@@ -19,101 +25,47 @@ inputs:
   prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before approval }
   keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the recovered members must stay healthy }
-with:
-  choice: ${{ steps.choice }}
-  plan: ${{ steps.plan }}
-  question: ${{ steps.question }}
-  host: ${{ host }}
 
 checks:
-  - id: survey
-    call: etcd.quorum-lost
-    with: { defer: '${{ !inputs.prepare ? "nothing" : inputs.way == "snapshot" ? "all" : "backups" }}' }
-  - name: report the loss of quorum
-    notify:
-      message: ${{ inputs.cluster }} has lost quorum and is not accepting writes. ${{ steps.survey.summary }}
-  - id: choice
-    uses: recover.choose
+  - id: decided
+    call: etcd.decide-recovery
     with:
-      survey: ${{ steps.survey }}
-      keepLeases: ${{ inputs.keepLeases }}
+      accepts: any
       way: ${{ inputs.way }}
+      host: ${{ inputs.host }}
+      directory: ${{ inputs.directory }}
+      snapshotHost: ${{ inputs.snapshotHost }}
+      snapshotPath: ${{ inputs.snapshotPath }}
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-  - id: plan
-    uses: recover.plan
-    with: { choice: '${{ steps.choice }}' }
-  - id: question
-    uses: recover.question
+      prepare: ${{ inputs.prepare }}
+      keepLeases: ${{ inputs.keepLeases }}
 
 steps:
-  - if: steps.choice.way == "start" || !inputs.prepare # Otherwise etcd.prepare-restore asks for approval.
-    call: etcd.ask-recovery
-  - name: recover ${{ inputs.cluster }}
-    steps:
-      - set:
-          patroni: '${{ [""].take(0) }}'
-          lost: ${{ steps.survey.losesBy[steps.choice.way] }}
-          survey: ${{ steps.choice.survey }}
-      - id: again
-        name: start the members that still have their data
-        if: steps.choice.way == "start"
-        steps:
-          - forEach: steps.choice.startable
-            as: host
-            maxParallel: 10
-            steps:
-              - uses: service.enable
-          - name: start etcd (if it fails, abort and run etcd-recover with way=survivor)
-            uses: service.startTogether
-            with:
-              hosts: ${{ steps.choice.startable }}
-              acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-          - name: quorum is restored
-            gate: etcd.inspect
-            with: { hash: false }
-            until: gate.leader != "" && gate.margin >= 0
-            stable: ${{ inputs.stable }}
-            every: 500ms
-            else: The members started, but the cluster still has no quorum. Abort and run again with way=survivor.
-      - id: restore
-        if: steps.choice.way != "start"
-        steps:
-          - id: prepared
-            call: etcd.prepare-restore
-            with: { approved: '${{ !inputs.prepare }}' }
-            onFailure: rollback
-          - if: steps.choice.way == "snapshot" || steps.prepared.restore.lostRevisions < 0 && steps.prepared.choice.revision < vars.survey.knownRevision
-            set: # The preparation may have found a backup or some changes unusable, or the survivor behind them.
-              lost:
-                '${{ steps.choice.way == "snapshot" && steps.prepared.restore.point.revision >= steps.prepared.choice.point.revision ?
-                steps.prepared.choice.survey.snapshot.loses : steps.prepared.restore.lost }}'
-              survey: ${{ steps.prepared.choice.survey }}
-          - id: replaced
-            call: etcd.replace-cluster
-            with:
-              restore: ${{ steps.prepared.restore }}
-              withData: ${{ steps.prepared.withData }}
-              stable: ${{ inputs.stable }}
-          - set: { patroni: '${{ steps.replaced.patroni }}' }
+  - id: recovered
+    call: etcd.recover
+    with: { decision: '${{ steps.decided }}', stable: '${{ inputs.stable }}' }
     always:
       - name: report the outcome
         notify:
-          message: 'Recovery of ${{ inputs.cluster }} (method: ${{ steps.choice.way }}) finished: ${{ outcome }}.'
-  - id: after
-    gate: etcd.inspect
-    with: { recent: true }
-    until: gate.leader != ""
+          message: 'Recovery of ${{ inputs.cluster }} (method: ${{ steps.decided.result.way }}) finished: ${{ outcome }}.'
 
 outputs:
-  way: ${{ steps.choice.way }}
-  because: ${{ vars.survey.because }}
-  lost: ${{ vars.lost }}
-  knownRevision: ${{ vars.survey.knownRevision }}
-  clusterIdBefore: ${{ steps.survey.clusterId }}
-  clusterId: ${{ steps.after.clusterId }}
-  revision: ${{ steps.after.revision }}
-  margin: ${{ steps.after.margin }}
-  problems: ${{ steps.after.problems }}
-  endpointsBefore: ${{ steps.plan.endpointsBefore }}
-  endpoints: ${{ steps.plan.endpoints }}
-  patroni: ${{ vars.patroni }}
+  warning: ${{ steps.recovered.result.warning }}
+  way: ${{ steps.recovered.result.way }}
+  source: ${{ steps.recovered.result.source }}
+  because: ${{ steps.recovered.decision.because }}
+  lost: ${{ steps.recovered.result.lost }}
+  knownRevision: ${{ steps.recovered.result.knownRevision }}
+  clusterIdBefore: ${{ steps.recovered.decision.restore.formerId }}
+  clusterId: ${{ steps.recovered.after.clusterId }}
+  revision: ${{ steps.recovered.after.revision }}
+  margin: ${{ steps.recovered.after.margin }}
+  problems: ${{ steps.recovered.after.problems }}
+  endpointsBefore: ${{ steps.recovered.plan.endpointsBefore }}
+  endpoints: ${{ steps.recovered.plan.endpoints }}
+  patroni: ${{ steps.recovered.result.patroni }}
+  lostObjects: ${{ steps.recovered.result.kubernetes.lostObjects }}
+  revivedObjects: ${{ steps.recovered.result.kubernetes.revivedObjects }}
+  unknownPods: ${{ steps.recovered.result.kubernetes.unknownPods }}
+  notKnown: ${{ steps.recovered.result.kubernetes.notKnown }}
+  todo: ${{ steps.recovered.result.todo }}

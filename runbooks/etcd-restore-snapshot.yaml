@@ -4,15 +4,9 @@ name: etcd-restore-snapshot
 title: Restore a cluster from a snapshot after quorum loss
 situation: The cluster has lost quorum
 description: |
-  Use this for a cluster that has permanently lost quorum. The run stops all reachable old members, prevents them from
-  starting and moves their data aside without deleting it. It then restores all members from the same snapshot. The
-  cluster gets a new ID, so no old member can join it. The revision is bumped so that clients never see it go backwards.
-  If a host's etcd is too old for that, the run asks first.
-  All writes made after the snapshot are lost. The run shows the number of lost writes, or explains why that number
-  is unknown, and asks for approval. It stages the restored data on the hosts while you read, or beforehand if
-  the snapshot has no manifest. A rejection removes the staged data. Afterwards, restart all clients that watch
-  the cluster, such as kube-apiserver and controllers. Unless you specify a snapshot, the run also applies the changes
-  from the continuous backup. A snapshot that you specify can come from any tool and can be compressed.
+  This is etcd-recover with a snapshot as its source, for a cluster that has permanently lost quorum. All writes made
+  after the snapshot are lost. Unless you specify a snapshot, the run also applies the changes from the continuous
+  backup. A snapshot that you specify can come from any tool and can be compressed.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to restore }
@@ -32,76 +26,54 @@ inputs:
     description: Minimum revision bump. Increased if more writes may have occurred. Set to 0 to keep the revision
   keys: { type: integer, default: -1, description: 'Expected key count, to override the manifest. -1 if unknown' }
   approved: { type: boolean, default: false, description: Approve the data loss in advance }
-  compare: { type: boolean, default: false, description: Also show how much data the other methods would lose }
+  compare: { type: boolean, default: false, description: Has no effect. The question always compares the methods }
   keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the restored members must stay healthy }
-with:
-  choice: ${{ steps.choice }}
-  plan: ${{ steps.plan }}
 
 checks:
-  - id: survey
-    call: etcd.quorum-lost
+  - id: decided
+    call: etcd.decide-recovery
     with:
-      verify: '${{ inputs.snapshotPath == "" ? 1 : 0 }}'
-      defer: '${{ inputs.approved ? "nothing" : "all" }}'
-  - id: choice
-    uses: recover.choose
-    with:
-      survey: ${{ steps.survey }}
-      keepLeases: ${{ inputs.keepLeases }}
       way: snapshot
-      host: ${{ inputs.snapshotHost }}
-      path: ${{ inputs.snapshotPath }}
-      otherNames: ${{ inputs.otherNames }}
+      otherNames: '${{ inputs.otherNames ? "accept" : "refuse" }}'
+      snapshotHost: ${{ inputs.snapshotHost }}
+      snapshotPath: ${{ inputs.snapshotPath }}
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       bump: ${{ inputs.bump }}
       keys: ${{ inputs.keys }}
-      compare: ${{ inputs.compare }}
-  - id: plan
-    uses: recover.plan
-    with:
-      choice: ${{ steps.choice }}
+      approved: ${{ inputs.approved }}
+      keepLeases: ${{ inputs.keepLeases }}
 
 steps:
-  - phase: Stage the snapshot and ask for approval
-    onFailure: rollback
-  - id: prepared
-    call: etcd.prepare-restore
-    with:
-      approved: ${{ inputs.approved }}
-
-  - phase: Replace the old members
-  - id: replaced
-    call: etcd.replace-cluster
-    with:
-      restore: ${{ steps.prepared.restore }}
-      withData: ${{ steps.prepared.withData }}
-      stable: ${{ inputs.stable }}
-  - id: after
-    gate: etcd.inspect
-    with: { recent: true }
-    until: gate.leader != ""
+  - id: recovered
+    call: etcd.recover
+    with: { decision: '${{ steps.decided }}', stable: '${{ inputs.stable }}' }
 
 outputs:
-  snapshot: ${{ steps.prepared.restore.loss.source }}
-  snapshotRevision: ${{ steps.prepared.restore.loss.revision }}
-  snapshotTakenAt: ${{ steps.prepared.restore.takenAt }}
-  wholeUntil: ${{ steps.prepared.restore.point.wholeUntil }}
-  lostAfterRevision: ${{ steps.prepared.restore.loss.revision }}
-  knownRevision: ${{ steps.prepared.choice.survey.knownRevision }}
-  lost: ${{ steps.prepared.restore.lost }}
-  lostRevisions: ${{ steps.prepared.restore.lostRevisions }} # -1 if unknown. `lost` gives the reason.
-  alarm: ${{ steps.replaced.alarm }}
-  clusterIdBefore: ${{ steps.survey.clusterId }}
-  clusterId: ${{ steps.after.clusterId }}
-  revision: ${{ steps.after.revision }}
-  hash: ${{ steps.after.hash }}
-  agree: ${{ steps.after.agree }}
-  members: ${{ steps.plan.seats.map(s, s.member + " on " + s.host) }}
-  left: ${{ steps.plan.left }}
-  backup: ${{ steps.replaced.backup.path }}
-  backupHost: ${{ steps.replaced.backup.host }}
-  endpointsBefore: ${{ steps.plan.endpointsBefore }}
-  endpoints: ${{ steps.plan.endpoints }}
-  patroni: ${{ steps.replaced.patroni }}
+  warning: ${{ steps.recovered.result.warning }}
+  snapshot: ${{ steps.recovered.result.source }}
+  snapshotRevision: ${{ steps.recovered.result.revision }}
+  snapshotTakenAt: ${{ steps.recovered.result.takenAt }}
+  wholeUntil: ${{ steps.recovered.decision.restore.point.wholeUntil }}
+  lostAfterRevision: ${{ steps.recovered.result.revision }}
+  knownRevision: ${{ steps.recovered.result.knownRevision }}
+  lost: ${{ steps.recovered.result.lost }}
+  lostRevisions: ${{ steps.recovered.result.lostCount }} # -1 if unknown. `lost` gives the reason.
+  alarm: ${{ steps.recovered.result.alarm }}
+  clusterIdBefore: ${{ steps.recovered.decision.restore.formerId }}
+  clusterId: ${{ steps.recovered.after.clusterId }}
+  revision: ${{ steps.recovered.after.revision }}
+  hash: ${{ steps.recovered.after.hash }}
+  agree: ${{ steps.recovered.after.agree }}
+  members: ${{ steps.recovered.plan.seats.map(s, s.member + " on " + s.host) }}
+  left: ${{ steps.recovered.plan.left }}
+  backup: ${{ steps.recovered.result.backup }}
+  backupHost: ${{ steps.recovered.result.backupHost }}
+  endpointsBefore: ${{ steps.recovered.plan.endpointsBefore }}
+  endpoints: ${{ steps.recovered.plan.endpoints }}
+  patroni: ${{ steps.recovered.result.patroni }}
+  lostObjects: ${{ steps.recovered.result.kubernetes.lostObjects }}
+  revivedObjects: ${{ steps.recovered.result.kubernetes.revivedObjects }}
+  unknownPods: ${{ steps.recovered.result.kubernetes.unknownPods }}
+  notKnown: ${{ steps.recovered.result.kubernetes.notKnown }}
+  todo: ${{ steps.recovered.result.todo }}

@@ -4,13 +4,10 @@ name: kubernetes-restore
 title: Restore the Kubernetes control plane
 situation: The Kubernetes control plane is lost
 description: |
-  Use this when the etcd of a Kubernetes cluster has permanently lost quorum and the control plane runs as static pods,
-  as set up by kubeadm. The run stops the controllers, schedulers and API servers on all hosts, so that none of them
-  acts on stale state. It restores etcd from a snapshot or from a survivor's data (see etcd-restore-snapshot and
-  etcd-restore-survivor), with a revision higher than any previous one. It then starts the API servers, waits until they
-  are ready, starts the controllers and restarts the kubelets. Pods keep running throughout. Finally, it lists the
-  members, the objects that were lost, the deleted objects that have reappeared, and the running pods that are unknown
-  to the restored cluster. If an earlier run stopped the control plane and did not finish, this run starts it again.
+  This is etcd-recover for a Kubernetes control plane that runs as static pods, as set up by kubeadm. It always restores,
+  refuses unless it can stop and start every component that it reaches, and can be approved in advance. Pods keep running
+  throughout. It lists the objects that were lost, the deleted objects that have reappeared, and the running pods that
+  are unknown to the restored cluster. If an earlier run left the control plane stopped, this run starts it again.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The etcd cluster that the control plane uses }
@@ -33,142 +30,49 @@ inputs:
   prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before approval }
   keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
-with:
-  choice: ${{ steps.choice }}
-  plan: ${{ steps.plan }}
-  stable: ${{ inputs.stable }}
 
 checks:
-  - parallel:
-      - id: survey
-        uses: recover.survey
-        with:
-          verify: 1
-          compare: false
-          defer: '${{ inputs.approved || !inputs.prepare ? "nothing" : inputs.way == "snapshot" ? "all" : "backups" }}'
-      - id: before
-        uses: kubernetes.inspect
-        with: { etcd: true }
-        allowProblems: true
-  - set:
-      unconfirmed: ${{ steps.before.unreachable.filter(h, !(h in inputs.acknowledgeUnreachable)) }}
-  # An earlier run may have restored etcd but not started the control plane.
-  - name: the control plane can be stopped and started
-    assert:
-      - that: steps.survey.lost || steps.before.stopped.size() > 0 || steps.survey.verdict == "no"
-        else: >-
-          Cannot determine whether ${{ inputs.cluster }} has lost quorum: ${{ steps.survey.why }}
-      - that: steps.survey.lost || steps.before.stopped.size() > 0
-        else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
-      - that: vars.unconfirmed.size() == 0
-        else: >-
-          ${{ vars.unconfirmed.join(', ') }} cannot be reached, so the control plane there cannot be stopped. Bring the
-          host back online, or make sure that it stays off and list it under acknowledgeUnreachable.
-      - that: steps.before.planes.size() > 0
-        else: >-
-          No host of ${{ inputs.cluster }} runs the control plane as static pods. If the API servers are on other hosts,
-          list those hosts under after.kubeApiserver in the inventory. If they are not managed by a kubelet, stop them,
-          run etcd-recover and start them again.
-      - that: steps.before.obstacles.size() == 0
-        else: ${{ steps.before.obstacles.join(' ') }} Nothing was changed.
-  - id: choice
-    uses: recover.choose
+  - id: decided
+    call: etcd.decide-recovery
     with:
-      survey: ${{ steps.survey }}
-      keepLeases: ${{ inputs.keepLeases }}
+      accepts: kubernetes
+      snapshotHost: '${{ inputs.way == "survivor" ? "" : inputs.snapshotHost }}'
+      snapshotPath: '${{ inputs.way == "survivor" ? "" : inputs.snapshotPath }}'
       way: ${{ inputs.way }}
-      host: '${{ inputs.way == "survivor" ? "" : inputs.snapshotHost }}'
-      path: '${{ inputs.way == "survivor" ? "" : inputs.snapshotPath }}'
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-      planes: ${{ steps.before.planes }}
-  - name: a restore is necessary
-    assert:
-      - that: steps.choice.way != "start"
-        else: >-
-          Nothing has to be lost: ${{ steps.survey.because }} Use etcd-recover to start the members again:
-          `quorate run etcd-recover -c ${{ inputs.cluster }}`. The API servers will then reconnect automatically.
-          To restore anyway, set the "way" input.
-  - id: plan
-    uses: recover.plan
-    with:
-      choice: ${{ steps.choice }}
-  - set: # A snapshot that the user specified is always verified before asking for approval.
-      asksFirst: ${{ !inputs.prepare && (steps.choice.way == "survivor" || !steps.choice.named) || steps.plan.hosts.size() == 0 }}
-      revision: 0
-      lostRevisions: 0
-      lost: ''
-      alarm: ''
-      patroni: '${{ [""].take(0) }}'
+      approved: ${{ inputs.approved }}
+      prepare: ${{ inputs.prepare }}
+      keepLeases: ${{ inputs.keepLeases }}
 
 steps:
-  - if: steps.survey.lost && vars.asksFirst
-    steps:
-      - id: question
-        uses: recover.question
-      - call: etcd.ask-recovery
-        with:
-          question: ${{ steps.question }}
-          approved: ${{ inputs.approved }}
-  - name: restore the control plane
-    steps:
-      - id: etcd
-        name: restore etcd while the control plane is stopped
-        if: steps.survey.lost
-        steps:
-          - id: prepared
-            call: etcd.prepare-restore
-            with:
-              approved: ${{ inputs.approved || vars.asksFirst }}
-            onFailure: rollback
-          - call: kubernetes.stop-control-plane
-            with:
-              hosts: ${{ steps.before.planes }}
-          - id: replaced
-            call: etcd.replace-cluster
-            with:
-              restore: ${{ steps.prepared.restore }}
-              withData: ${{ steps.prepared.withData }}
-          - set:
-              revision: ${{ steps.prepared.restore.loss.revision }}
-              lostRevisions: ${{ steps.prepared.restore.lostRevisions }}
-              lost: ${{ steps.prepared.restore.lost }}
-              alarm: ${{ steps.replaced.alarm }}
-              patroni: ${{ steps.replaced.patroni }}
-      - id: back
-        call: kubernetes.start-control-plane
-        with:
-          before: ${{ steps.before }}
-          revision: ${{ vars.revision }}
+  - id: recovered
+    call: etcd.recover
+    with: { decision: '${{ steps.decided }}', stable: '${{ inputs.stable }}' }
     always:
       - name: report the outcome
         notify:
           message: 'Control plane restore of ${{ inputs.cluster }} finished: ${{ outcome }}.'
-  - id: after
-    gate: etcd.inspect
-    with: { hash: false }
-    until: gate.leader != ""
 
 outputs:
-  way: ${{ steps.choice.way }}
-  members: ${{ steps.after.members.map(m, m.name + " on " + m.host) }}
-  margin: ${{ steps.after.margin }}
-  missingMembers: ${{ steps.plan.left }}
-  restoredRevision: ${{ vars.revision }}
-  lost: ${{ vars.lost }}
-  lostRevisions: ${{ vars.lostRevisions }} # -1 if unknown. `lost` gives the reason.
-  alarm: ${{ vars.alarm }}
-  lostObjects: ${{ steps.back.lost.objects }}
-  moreObjects: ${{ steps.back.lost.more }}
-  revivedObjects: ${{ steps.back.lost.revived }}
-  moreRevived: ${{ steps.back.lost.moreRevived }}
-  unknownPods: ${{ steps.back.unknown.pods }}
-  otherNodes: '${{ steps.back.unknown.why == "" ? steps.back.unknown.nodes : ["(unknown)"] }}'
-  notKnown: >-
-    ${{ (steps.back.running.unknown + [steps.back.lost.why, steps.back.unknown.why, steps.before.unreachable.size() == 0 ? '' :
-    'More may have been lost: the data on ' + steps.before.unreachable.join(', ') + ' could not be read.'])
-    .filter(why, why != '') }}
-  formerData: ${{ steps.back.lost.from }}
-  apiServers: ${{ steps.back.complete.hosts.map(h, h.ready, h.host) }}
-  endpointsBefore: ${{ steps.plan.endpointsBefore }}
-  endpoints: ${{ steps.plan.endpoints }}
-  patroni: ${{ vars.patroni }}
+  warning: ${{ steps.recovered.result.warning }}
+  way: ${{ steps.recovered.result.way }}
+  members: ${{ steps.recovered.after.members.map(m, m.name + " on " + m.host) }}
+  margin: ${{ steps.recovered.after.margin }}
+  missingMembers: ${{ steps.recovered.plan.left }}
+  restoredRevision: ${{ steps.recovered.result.revision }}
+  lost: ${{ steps.recovered.result.lost }}
+  lostRevisions: ${{ steps.recovered.result.lostCount }} # -1 if unknown. `lost` gives the reason.
+  alarm: ${{ steps.recovered.result.alarm }}
+  lostObjects: ${{ steps.recovered.result.kubernetes.lostObjects }}
+  moreObjects: ${{ steps.recovered.result.kubernetes.moreObjects }}
+  revivedObjects: ${{ steps.recovered.result.kubernetes.revivedObjects }}
+  moreRevived: ${{ steps.recovered.result.kubernetes.moreRevived }}
+  unknownPods: ${{ steps.recovered.result.kubernetes.unknownPods }}
+  otherNodes: ${{ steps.recovered.result.kubernetes.otherNodes }}
+  notKnown: ${{ steps.recovered.result.kubernetes.notKnown }}
+  formerData: ${{ steps.recovered.result.kubernetes.formerData }}
+  apiServers: ${{ steps.recovered.result.kubernetes.apiServers }}
+  endpointsBefore: ${{ steps.recovered.plan.endpointsBefore }}
+  endpoints: ${{ steps.recovered.plan.endpoints }}
+  patroni: ${{ steps.recovered.result.patroni }}
+  todo: ${{ steps.recovered.result.todo }}

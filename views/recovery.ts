@@ -44,8 +44,34 @@ export interface TimeBounds {
   readonly latestMs?: number | undefined
 }
 
+/** The acknowledged writes that a source lacks. `count` is in log entries for a survivor, and otherwise in revisions. */
+export type Loss =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'exact'; readonly count: number }
+  | { readonly kind: 'atLeast'; readonly count: number; readonly why: string }
+  | { readonly kind: 'unknown'; readonly why: string }
+
+/** `why` explains why more than `count` may be lost, and is "" if the count is exact. */
+export function lossOf(count: number, why: string): Loss {
+  if (why === '') return count > 0 ? { kind: 'exact', count } : { kind: 'none' }
+  return count > 0 ? { kind: 'atLeast', count, why } : { kind: 'unknown', why }
+}
+
+export function amountText(loss: Loss, isInEntries: boolean): string {
+  if (loss.kind === 'none') return 'nothing'
+  if (loss.kind === 'unknown') return 'an unknown number of writes'
+  const count = isInEntries
+    ? countOf(loss.count, 'log entry', 'log entries')
+    : countOf(loss.count, 'revision')
+  return loss.kind === 'exact' ? count : `an unknown number of writes, at least ${count}`
+}
+
 export interface RecoverySource {
-  readonly kind: 'snapshot' | 'survivor'
+  readonly kind: 'snapshot' | 'survivor' | 'database'
+  /** Set for a backup of another cluster: its name. */
+  readonly cluster?: string | undefined
+  /** Set if the source is of another history, so that the lost writes are not just those after it. */
+  readonly isApart?: true
   /** `HOST:PATH` of the snapshot, or `MEMBER on HOST`. */
   readonly place: string
   readonly revision?: number | undefined
@@ -151,13 +177,13 @@ export function lostWindow(recovery: Recovery): { fromMs: number | undefined; un
   const { source, stopped } = recovery
   if (source === undefined || source.undone || (source.lost === 0 && source.whyMore === '')) return undefined
   const fromMs = source.wholeUntilMs ?? source.takenMs ?? source.ledUntilMs
-  return { fromMs: recovery.wrongData ? undefined : fromMs, untilMs: stopped.latestMs }
+  return { fromMs: recovery.wrongData || source.isApart ? undefined : fromMs, untilMs: stopped.latestMs }
 }
 
 function windowText(recovery: Recovery): string {
   const { fromMs, untilMs } = lostWindow(recovery) ?? {}
   if (untilMs === undefined) return ''
-  const about = recovery.source?.kind === 'survivor' ? 'about ' : ''
+  const about = recovery.source?.kind === 'snapshot' ? '' : 'about '
   return fromMs === undefined
     ? `, made before ${utc(untilMs)}`
     : `, made between ${about}${utc(fromMs)} and ${utc(untilMs)}`
@@ -245,8 +271,9 @@ function sourceWording({ source, stopped, planned }: Recovery): Wording {
       ? 'age unknown'
       : `taken at ${utc(takenMs)}, ${elapsed(Math.max(0, stopped.latestMs - takenMs))} before the ${planned ? 'cluster was stopped' : 'outage was first observed'}`
   return [
-    kind === 'snapshot' ? 'the snapshot ' : 'the data of survivor ',
+    { snapshot: 'the snapshot ', survivor: 'the data of survivor ', database: 'the database of ' }[kind],
     { quoted: place },
+    ...(source.cluster === undefined ? [] : [' of the cluster ', { quoted: source.cluster }]),
     revision === undefined || wholeUntilMs !== undefined ? '' : `, revision ${revision}`,
     kind === 'snapshot' ? `, ${age}.` : ', as the member left it.',
     wholeUntilMs === undefined
@@ -260,10 +287,7 @@ function sourceWording({ source, stopped, planned }: Recovery): Wording {
 
 export function lossText(source: RecoverySource | undefined): string {
   if (source === undefined || source.undone) return 'nothing due to this run'
-  const { kind, lost, whyMore } = source
-  const count = kind === 'snapshot' ? countOf(lost, 'revision') : countOf(lost, 'log entry', 'log entries')
-  if (whyMore !== '') return `an unknown number of writes${lost === 0 ? '' : `, at least ${count}`}`
-  return lost === 0 ? 'nothing' : count
+  return amountText(lossOf(source.lost, source.whyMore), source.kind === 'survivor')
 }
 
 export function lossWording(recovery: Recovery): Wording {
@@ -272,7 +296,7 @@ export function lossWording(recovery: Recovery): Wording {
   const { revision, lost, whyMore, objects } = source
   // The revisions of the replaced data belong to another history.
   const after =
-    revision === undefined || recovery.wrongData || (lost === 0 && whyMore === '')
+    revision === undefined || recovery.wrongData || source.isApart || (lost === 0 && whyMore === '')
       ? ''
       : `, after revision ${revision}`
   const why = whyMore === '' ? [] : [' ', { quoted: whyMore }]

@@ -21,6 +21,14 @@ export function withBlanks(schema: z.core.$ZodType, given: Json | undefined): Js
     return asJson(
       mapValues<z.ZodType, unknown>(schema.shape, (field, key) => withBlanks(field, fieldsOf(given)[key])),
     )
+  if (schema instanceof z.ZodNullable) return given === null ? null : withBlanks(schema.unwrap(), given)
+  if (schema instanceof z.ZodDiscriminatedUnion) {
+    const { discriminator: key, options } = schema.def
+    const fits = (option: z.core.$ZodType) =>
+      option instanceof z.ZodObject && option.shape[key].value === fieldsOf(given)[key]
+    return withBlanks(options.find(fits) ?? options[0] ?? z.never(), given)
+  }
+  if (schema instanceof z.ZodLiteral) return given ?? asJson(schema.value)
   if (schema instanceof z.ZodEnum) return given ?? schema.options.at(-1)
   return given ?? (schema instanceof z.ZodType ? blanks[schema.def.type] : undefined)
 }

@@ -59,11 +59,11 @@ import { tlsCheck } from './operations/reconfigure/tls-check.ts'
 import { settingsTry } from './operations/reconfigure/try.ts'
 import { timelineBegin, timelineCancel } from './recovery/restore/begin-timeline.ts'
 import { changesApply } from './recovery/restore/changes-apply.ts'
-import { recoverChoose, recoverSurvivor } from './recovery/restore/choose.ts'
+import { recoverDecide, recoverRevise } from './recovery/decision/actions.ts'
 import { backupDrill } from './recovery/restore/drill.ts'
 import { recoverPlan } from './recovery/restore/plan.ts'
 import { probeWrite } from './recovery/restore/probe-write.ts'
-import { recoverQuestion } from './recovery/restore/question.ts'
+import { restoredWrites } from './recovery/restore/restored-writes.ts'
 import { quorumCheck } from './recovery/restore/quorum-check.ts'
 import { recoverRecheck } from './recovery/restore/recheck.ts'
 import { stageSnapshot } from './recovery/restore/restore-stage.ts'
@@ -174,15 +174,15 @@ const buildingBlocks = [
   quorumCheck,
   recoverSurvey,
   recoverRecheck,
-  recoverChoose,
+  recoverDecide,
   recoverPlan,
-  recoverSurvivor,
-  recoverQuestion,
+  recoverRevise,
   survivorTry,
   survivorEncrypt,
   survivorForce,
   stageSnapshot,
   restoreSnapshot,
+  restoredWrites,
   maintenancePlan,
   same,
   setAside,

@@ -1,5 +1,11 @@
 import { z } from 'zod'
-import { addMember, removeMember, returnHost } from '../../dsl/inventory/change-members.ts'
+import {
+  addMember,
+  type RemovedMember,
+  removeMember,
+  replaceMember,
+  returnHost,
+} from '../../dsl/inventory/change-members.ts'
 import { defineAction } from '../engine/action/action.ts'
 import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'
 
@@ -8,19 +14,27 @@ const addition: InventoryEdit<Parameters<typeof addMember>[1]> = {
   change: addMember,
 }
 
-const removal: InventoryEdit<Parameters<typeof removeMember>[1]> = {
-  fact: ({ member }) => `${member} has left`,
-  change: removeMember,
+interface Removal {
+  readonly cluster: string
+  readonly member: string
+  /** Its host is "" if there is none. */
+  readonly successor?: Readonly<Record<'member' | 'host', string>> | undefined
+}
+
+const removal: InventoryEdit<Removal & RemovedMember> = {
+  fact: ({ member, successor }) =>
+    successor?.host ? `${successor.member} is on ${successor.host}` : `${member} has left`,
+  change: (text, { successor, ...removed }, others) =>
+    successor?.host ? replaceMember(text, removed, successor, others) : removeMember(text, removed),
 }
 
 /**
  * A removal that ignores `keepHost`. That input is often decided later and does not affect whether the edit can
  * succeed.
  */
-const anyRemoval: InventoryEdit<{ readonly cluster: string; readonly member: string }> = {
-  fact: ({ member }) => `${member} has left`,
-  change: (text, { cluster, member }) =>
-    removeMember(text, { cluster, member, keepHost: true, formerId: '' }),
+const anyRemoval: InventoryEdit<Removal> = {
+  fact: (input) => removal.fact({ ...input, keepHost: true }),
+  change: (text, input, others) => removal.change(text, { ...input, keepHost: true, formerId: '' }, others),
 }
 
 const returning: InventoryEdit<Parameters<typeof returnHost>[1]> = {
@@ -70,10 +84,16 @@ export const inventoryRemove = defineAction({
       .describe(
         'The previous cluster ID, if the cluster was restored. It is added to formerIds so that the old data is recognised when the host comes back',
       ),
+    successor: z
+      .object({ member: z.string(), host: z.string() })
+      .optional()
+      .describe(
+        'The member that a restore has put on a spare instead. It is added in the same edit, unless its host is ""',
+      ),
   }),
   output: editedInventory,
   example: { cluster: 'demo', member: 'etcd-2' },
-  preconditions: editPreconditions(anyRemoval, ['cluster', 'member']),
+  preconditions: editPreconditions(anyRemoval, ['cluster', 'member', 'successor']),
   run: (input, context) => editInventory(removal, input, context),
 })
 

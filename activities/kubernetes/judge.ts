@@ -60,6 +60,10 @@ export function judgeControlPlane(hosts: HostOfControlPlane[]): z.output<typeof 
   }
 }
 
+/** Returns the hosts on which a run can stop the control plane and start it again. */
+export const manageablePlanes = ({ hosts, planes }: z.output<typeof controlPlane>): string[] =>
+  hosts.filter((one) => planes.includes(one.host) && obstaclesOn(one).length === 0).map(({ host }) => host)
+
 const obstaclesOn = ({ host, kubelet, curl }: HostOfControlPlane): readonly string[] =>
   problemsOf(
     !kubelet &&

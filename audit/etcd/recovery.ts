@@ -2,15 +2,9 @@ import type { Availability } from '../../views/availability.ts'
 import { type Recovery, type RecoverySource, ledUntil, acceptsWrites } from '../../views/recovery.ts'
 import { defined, recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
-import {
-  backupsShape,
-  type LostSurvey,
-  lostSurveyIn,
-  hostsWithMembers,
-  snapshotLoss,
-  surveyedMembers,
-  missingEntries,
-} from './survey.ts'
+import { type DecidedRecovery, decidedRecovery } from '../../views/recovery-decision.ts'
+import { ReleasedSource } from './released-source.ts'
+import { type LostSurvey, lostSurveyIn, hostsWithMembers, numberIn, surveyedMembers } from './survey.ts'
 import { withEarlierEvidence } from './outage-start.ts'
 import type { QuorumEvidence } from '../record/reader.ts'
 
@@ -22,7 +16,7 @@ type Fields = Readonly<Record<string, unknown>>
  */
 export class RecoveryCollector {
   #first: { readonly survey: LostSurvey; readonly atMs: number } | undefined
-  #latest: LostSurvey | undefined
+  #isSurveyed = false
   /** The survey of a cluster that was still serving, with the revision of the run's backup. */
   #serving: Fields | undefined
   /** When the run started stopping all members. */
@@ -35,16 +29,10 @@ export class RecoveryCollector {
   #apiReadyMs: number | undefined
   /** The inputs of the actions that have started, keyed by step. */
   readonly #inputs = new Map<string, Fields>()
-  #snapshot: Fields | undefined
-  #point: Fields | undefined
   #requested: string | undefined
-  /** The path of the snapshot that the run built for the restore point in `#point`. */
-  #changed: unknown
-  #survivor: { readonly source: RecoverySource; readonly copy: unknown } | undefined
+  #decided: DecidedRecovery | undefined
+  readonly #released = new ReleasedSource()
   #source: RecoverySource | undefined
-  #leases: RecoverySource['leases']
-  /** The revision of the snapshot before its leases were replaced. */
-  #unedited: number | undefined
   /** The number of attempts to install the data from `#source`, excluding attempts known to have had no effect. */
   #placed = 0
 
@@ -53,6 +41,7 @@ export class RecoveryCollector {
     if ('writableAt' in event.data) this.#writable(Date.parse(event.data.writableAt ?? ''))
     if (action === 'survivor.force' || action === 'etcd.restore')
       this.#placed += attemptCounts[event.name] ?? 0
+    if (event.name === 'recovery.decided') this.#decided = decidedRecovery.safeParse(event.data.decision).data
     if (event.name === 'action.begun') {
       this.#inputs.set(step, recordOf(event.data.with))
       this.#begun(action, event.data.undo, atMs, recordOf(event.data.with))
@@ -70,7 +59,6 @@ export class RecoveryCollector {
   ): Recovery | undefined {
     if (this.#first === undefined) return undefined
     const { survey, atMs } = this.#first
-    const source = this.#isWrongData && this.#source ? { ...this.#source, ...replacedLoss } : this.#source
     const probedMs = availability?.writes.firstMs ?? 0
     const latestMs = Math.min(this.#writableMs, probedMs > this.#downMs ? probedMs : Infinity)
     const own: Recovery = {
@@ -89,7 +77,7 @@ export class RecoveryCollector {
             ? 'noWrite'
             : 'notWatched',
       apiReadyMs: this.#apiReadyMs,
-      source: this.#placed > 0 && source ? { ...source, ...defined({ leases: this.#leases }) } : undefined,
+      source: this.#placed > 0 ? this.#source : undefined,
       now,
     }
     return withEarlierEvidence(own, survey, earlier)
@@ -98,10 +86,12 @@ export class RecoveryCollector {
   /** Returns the latest evidence that the cluster had quorum. */
   #lastWritable(survey: LostSurvey, beforeMs: number): Omit<Recovery['stopped'], 'latestMs'> {
     if (this.#stopMs !== undefined) return { earliestMs: this.#stopMs }
-    const isOwn = this.#point?.['clusterId'] === survey.clusterId
+    const { source } = this.#decided ?? {}
+    const point: Fields = source?.kind === 'backup' ? source : (this.#released.point ?? {})
+    const isOwn = point['clusterId'] === survey.clusterId
     const all = [
-      { earliestMs: lastBackupMs(survey, backupsShape.parse(this.#snapshot?.['backups']), beforeMs) ?? NaN },
-      { earliestMs: isOwn ? Date.parse(String(this.#point?.['wholeUntil'])) : NaN, by: 'changes' },
+      { earliestMs: lastBackupMs(survey, this.#released.backups, beforeMs) ?? NaN },
+      { earliestMs: isOwn ? Date.parse(String(point['wholeUntil'])) : NaN, by: 'changes' },
       { earliestMs: ledUntil(leaderLostIn(survey)?.atMs ?? NaN), by: 'log' },
     ] as const
     return (
@@ -124,9 +114,10 @@ export class RecoveryCollector {
       this.#downMs = atMs
     }
     // The data may have been installed even if the action's outcome was never recorded.
-    if (action === 'survivor.force' && !undo) this.#source = this.#survivor?.source
-    if (action === 'etcd.restore' && !undo)
-      this.#source = this.#restored(this.#unedited ?? numberIn(input['revision']))
+    if ((action === 'survivor.force' || action === 'etcd.restore') && !undo)
+      this.#source = this.#decided
+        ? sourceOf(this.#decided)
+        : this.#released.installedBy(action, input, this.#isWrongData)
   }
 
   #done(action: string, input: Fields, output: Fields, atMs: number): void {
@@ -141,35 +132,21 @@ export class RecoveryCollector {
         })
       : lostSurveyIn(action, output)
     if (survey !== undefined) {
-      if (this.#latest === undefined) this.#first = { survey, atMs: this.#first?.atMs ?? atMs }
-      this.#latest = survey
+      if (!this.#isSurveyed) this.#first = { survey, atMs: this.#first?.atMs ?? atMs }
+      this.#isSurveyed = true
       if (!this.#started) this.#downMs = atMs
     }
     if (action === 'etcd.quorum.check' && this.#first === undefined) this.#checked(output, atMs)
     if (action === 'etcd.probe.write' || acceptsWrites(output)) this.#writable(atMs)
     if (action === 'kubernetes.inspect' && this.#started && output['apiServersReady'] === true)
       this.#apiReadyMs ??= atMs
-    if (action === 'snapshot.distribute')
-      this.#snapshot = { host: input['host'], path: input['path'], backups: output['backups'] }
+    this.#released.done(action, input, output, survey)
     if (action === 'backup.point') {
       const { time, revision } = input
-      this.#point = output
       this.#requested ??=
         (typeof time === 'string' && time) ||
         (numberIn(revision) ? `revision ${String(revision)}` : undefined)
     }
-    if (action === 'recover.question' && recordOf(output['point'])['path'])
-      this.#point = recordOf(output['point'])
-    if (action === 'recover.question')
-      this.#leases =
-        output['replacesLeases'] === true
-          ? 'replaced'
-          : output['mayLoseWrites'] === false
-            ? 'valid'
-            : undefined
-    if (action === 'leases.replace') this.#unedited = numberIn(input['revision'])
-    if (action === 'changes.apply') this.#changed = output['path']
-    if (action === 'survivor.try') this.#tried(String(input['host']), output)
     if (this.#source === undefined) return
     if (action === 'dir.deactivate') this.#source = { ...this.#source, undone: true }
     if (action === 'kubernetes.lost') this.#source = { ...this.#source, objects: objectsIn(output) }
@@ -182,56 +159,23 @@ export class RecoveryCollector {
     this.#first = { survey, atMs }
     this.#downMs = atMs
   }
-
-  #tried(host: string, { revision, path }: Fields): void {
-    if (this.#first === undefined || this.#latest === undefined) return
-    // Use the first survey, because later ones find the member stopped.
-    const { member, leaderLostAt = '' } = this.#first.survey.hosts.find((one) => one.host === host) ?? {}
-    const ledUntilMs = numberIn(ledUntil(Date.parse(leaderLostAt)))
-    const place = `${member ?? 'a member'} on ${host}`
-    const loss = missingEntries(this.#latest, host, numberIn(revision))
-    const source = {
-      kind: 'survivor',
-      place,
-      revision: numberIn(revision),
-      ledUntilMs,
-      undone: false,
-      ...loss,
-    } as const
-    this.#survivor = { source, copy: path }
-  }
-
-  /**
-   * Returns the source of a restored snapshot. If the snapshot is a copy of a survivor's data, the source is the
-   * survivor.
-   */
-  #restored(revision: number | undefined): RecoverySource | undefined {
-    if (this.#latest === undefined) return undefined
-    const { host = '?', path = '?', backups } = this.#snapshot ?? {}
-    if (this.#survivor !== undefined && this.#survivor.copy === path) return this.#survivor.source
-    // The survey does not list snapshots that are stored elsewhere, such as on the worker's machine.
-    const backup = [...this.#latest.backups, ...backupsShape.parse(backups)].find(
-      (one) => one.host === host && one.path === path,
-    )
-    const point = path === this.#changed || path === this.#point?.['path'] ? this.#point : undefined
-    const { host: from = host, path: file = path, takenAt = backup?.takenAt, wholeUntil } = point ?? {}
-    const reached = numberIn(point?.['revision']) ?? revision
-    return {
-      kind: 'snapshot',
-      place: `${String(from)}:${String(file)}`,
-      revision: reached,
-      takenMs: numberIn(Date.parse(String(takenAt))),
-      ...(Boolean(wholeUntil) && { wholeUntilMs: numberIn(Date.parse(String(wholeUntil))) }),
-      undone: false,
-      ...snapshotLoss(this.#latest, reached, backup),
-    }
-  }
 }
 
-const replacedLoss = {
-  lost: 0,
-  whyMore:
-    'Writes that only the replaced data had remain in the data directories that were moved aside. Each cluster that was serving was also backed up.',
+function sourceOf({ source, loss, leases }: DecidedRecovery): RecoverySource | undefined {
+  if (source.kind === 'start') return undefined
+  const { kind, host, path, member, cluster, revision, takenAt, wholeUntil, completeUntil } = source
+  const msOf = (time = '') => numberIn(Date.parse(time))
+  return {
+    kind: kind === 'backup' ? 'snapshot' : kind,
+    place: member ? `${member} on ${host}` : `${host}:${path}`,
+    ...defined({ cluster, revision, takenMs: msOf(takenAt), wholeUntilMs: msOf(wholeUntil) }),
+    ...(kind !== 'backup' && defined({ ledUntilMs: msOf(completeUntil) })),
+    ...(!source.isContinuous && { isApart: true }),
+    ...(leases !== 'kept' && { leases }),
+    undone: false,
+    lost: 'count' in loss ? loss.count : 0,
+    whyMore: 'why' in loss ? loss.why : '',
+  }
 }
 
 const writtenUntilStop = 'Clients may have written data between the last backup and the shutdown.'
@@ -246,9 +190,6 @@ const attemptCounts: Readonly<Partial<Record<AuditEvent['name'], number>>> = {
   'action.refused': -1,
 }
 
-const numberIn = (value: unknown): number | undefined =>
-  typeof value === 'number' && Number.isFinite(value) ? value : undefined
-
 function statesOf(survey: LostSurvey): Recovery['wrong'] {
   const members = surveyedMembers(survey)
   return [...new Set(members.map(({ why }) => why))].map((state) => ({
@@ -262,11 +203,11 @@ function statesOf(survey: LostSurvey): Recovery['wrong'] {
  * had quorum at that time. `named` adds backups that the survey does not list.
  */
 function lastBackupMs(
-  { backups, clusterId }: LostSurvey,
+  { backups, clusterId, lastBackupAt }: LostSurvey,
   named: LostSurvey['backups'],
   beforeMs: number,
 ): number | undefined {
-  const times = [...backups, ...named]
+  const times = [...backups, ...named, { clusterId, takenAt: lastBackupAt }]
     .filter((one) => one.clusterId === clusterId)
     .map(({ takenAt }) => Date.parse(takenAt))
   return numberIn(Math.max(...times.filter((ms) => ms <= beforeMs)))

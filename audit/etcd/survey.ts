@@ -34,6 +34,7 @@ const surveyShape = z.object({
   whyRevisionUnknown: z.string().optional(),
   whyIndexUnknown: z.string().optional(),
   backups: backupsShape,
+  lastBackupAt: text,
   conflicts: z.array(z.unknown()).optional(),
 })
 
@@ -43,6 +44,9 @@ type SurveyedHost = z.output<typeof hostShape>
 /** Returns the output of a survey that found that quorum was lost, or undefined for any other output. */
 export const lostSurveyIn = (action: string | undefined, output: unknown): LostSurvey | undefined =>
   action === 'recover.survey' ? surveyShape.safeParse(output).data : undefined
+
+export const numberIn = (value: unknown): number | undefined =>
+  typeof value === 'number' && Number.isFinite(value) ? value : undefined
 
 export const hostsWithMembers = ({ hosts }: LostSurvey): readonly SurveyedHost[] =>
   hosts.filter(({ member }) => member !== '')

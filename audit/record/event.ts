@@ -55,6 +55,7 @@ export interface EventData {
     readonly plan: string
     readonly fingerprint: Json
   }
+  readonly 'recovery.decided': { readonly decision: Json }
   readonly 'run.measured': { readonly availability: Json }
   readonly 'action.begun': {
     readonly effect: 'read' | 'change' | 'disrupt' | 'destroy'

@@ -120,6 +120,13 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       fingerprint: 'the state of the cluster, or the digest of the `lock`',
     },
   },
+  'recovery.decided': {
+    when: 'A recovery has chosen its source, or revised that choice with new evidence. The last one before the restore counts.',
+    data: {
+      decision:
+        '`situation`; `source`, whose `kind` is `start`, `survivor`, `database` or `backup`; `loss`, whose `kind` is `none`, `exact`, `atLeast` or `unknown`; the copies that are `givenUp`; the host of each of the `members`; and what happens to `leases`. An absent field is unknown',
+    },
+  },
   'run.measured': {
     when: 'The run’s availability probe finished.',
     data: { availability: 'how long clients could not write or read' },

@@ -51,6 +51,8 @@ function sentence(event: AuditEvent): string {
       return `${identityText({ by: '', ...entry })} cancelled the run`
     case 'run.planned':
       return `the run is executing plan ${event.data.plan.slice(0, 12)}`
+    case 'recovery.decided':
+      return 'the source and the loss of the recovery were determined'
     case 'run.measured':
       return `the cluster's availability was measured`
     case 'action.begun': {

@@ -32,6 +32,12 @@ export function findingsIn(
   const reference = schema['$ref']
   if (typeof reference === 'string') return findingsIn(compiled, root, resolveReference(root, reference))
   const options = schema['anyOf'] ?? schema['oneOf']
+  if (
+    Array.isArray(options) &&
+    compiled.template.kind === 'expression' &&
+    isAssignable(compiled.type, root, schema)
+  )
+    return []
   if (Array.isArray(options))
     return best(
       compiled,
@@ -190,7 +196,10 @@ function isAssignable(type: Type, root: JsonSchema, schema: JsonSchema): boolean
   const options = schema['anyOf'] ?? schema['oneOf']
   if (type.kind === 'nullable')
     return isAssignable({ kind: 'null' }, root, schema) && isAssignable(type.of, root, schema)
-  if (Array.isArray(options)) return options.some((option) => isAssignable(type, root, recordOf(option)))
+  if (Array.isArray(options))
+    return options.some((option) =>
+      isAssignable(narrowed(type, options, recordOf(option)), root, recordOf(option)),
+    )
   if (Array.isArray(schema['enum']))
     return schema['enum'].some((value) => jsonTypes(value).includes(schemaTypeOf(type)))
   if (type.kind === 'int') return accepts(schema, 'integer') || accepts(schema, 'number')
@@ -203,6 +212,16 @@ function isAssignable(type: Type, root: JsonSchema, schema: JsonSchema): boolean
     return isAssignable(type.of, root, recordOf(others))
   }
   return type.kind === 'object' ? areAssignable(type, root, schema) : true
+}
+
+/** The type of a union of maps has the fields of all of them. Returns it without those that only other options have. */
+function narrowed(type: Type, options: readonly unknown[], option: JsonSchema): Type {
+  if (type.kind !== 'object') return type
+  const has = (one: unknown, name: string) => Object.hasOwn(recordOf(recordOf(one)['properties']), name)
+  const own = Object.entries(type.fields).filter(
+    ([name]) => has(option, name) || !options.some((one) => has(one, name)),
+  )
+  return { ...type, fields: Object.fromEntries(own) }
 }
 
 function areAssignable({ fields }: ObjectType, root: JsonSchema, schema: JsonSchema): boolean {

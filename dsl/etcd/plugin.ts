@@ -1,9 +1,21 @@
 import type { PluginDeclaration } from '../plugin/declaration.ts'
+import { recordOf } from '../util/json.ts'
 
 export const etcd = {
   name: 'etcd',
   askFirst: { 'etcd-recover': { prepare: 'false' } },
-  removedActions: ['etcd.binary.check', 'snapshot.fits'],
+  removedActions: [
+    'etcd.binary.check',
+    'snapshot.fits',
+    'recover.choose',
+    'recover.survivor',
+    'recover.question',
+  ],
+  permissionFor({ runbooks, action, input }) {
+    const isPlanned = action === 'recover.plan' && recordOf(input['decision'])['situation'] === 'replace'
+    const replaces = isPlanned || action === 'service.stopServing'
+    return replaces && runbooks.includes('etcd-recover') ? 'etcd-restore-over' : undefined
+  },
   system: {
     actions: { health: 'etcd.inspect', diagnosis: 'etcd.survey' },
     statusKey: 'etcd',
@@ -35,5 +47,4 @@ export const etcd = {
 
 export const kubernetes = {
   name: 'kubernetes',
-  askFirst: { 'kubernetes-restore': { prepare: 'false' } },
 } as const satisfies PluginDeclaration

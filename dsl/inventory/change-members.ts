@@ -98,6 +98,29 @@ export function removeMember(
   })
 }
 
+/** Removes a member, and adds the one that a restore has put on a spare instead. The cluster is never without members. */
+export function replaceMember(
+  text: string,
+  removed: RemovedMember,
+  { member, host }: Omit<AddedMember, 'cluster'>,
+  others: OtherTexts = [],
+): Edited {
+  const { cluster } = removed
+  const found = clusterHosts(text, cluster)
+  if ('ok' in found) return found
+  const from = found.members[removed.member]
+  if (from === undefined || from === host) return addMember(text, { cluster, member, host }, others)
+  const isRenamed = member !== removed.member
+  // A member that keeps its name leaves its old host under another one.
+  const leaving = isRenamed ? removed.member : `${member}-former`
+  const moved: Edited = isRenamed
+    ? { ok: true, text }
+    : moveMember(text, { cluster, member, to: host }, others)
+  const second = isRenamed ? { cluster, member, host } : { cluster, member: leaving, host: from }
+  const added = moved.ok ? addMember(moved.text, second, others) : moved
+  return added.ok ? removeMember(added.text, { ...removed, member: leaving }) : added
+}
+
 export interface Move {
   readonly cluster: string
   readonly member: string

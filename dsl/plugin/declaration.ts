@@ -11,6 +11,8 @@ export interface PluginDeclaration {
   readonly askFirst?: Readonly<Record<string, TypedInputs>>
   /** Actions of earlier releases that no longer exist. An error about one names the upgrade step. */
   readonly removedActions?: readonly string[]
+  /** Returns a runbook that the requester must also be allowed to run. `runbooks` are those that contain the step. */
+  permissionFor?(call: { runbooks: readonly string[]; action: string; input: Values }): string | undefined
 }
 
 export interface SystemDeclaration {

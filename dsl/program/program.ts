@@ -63,15 +63,15 @@ export interface PinnedAction {
   readonly timeoutMs: number
   readonly retry: RetrySpec
   /** Its part in a recovery. A `check` returns `lost`, and a `survey` also the `unreachable` hosts. */
-  readonly recovery?: 'check' | 'survey' | 'plan'
+  readonly recovery?: 'check' | 'survey' | 'plan' | 'decision'
 }
 
 /**
  * How a step failure is handled: `pause` waits for a decision, `rollback` undoes the run, `continue` ignores the
- * failure, and `fail` fails the run.
+ * failure, and `fail` fails the run. `rollbackUntilApproved` pauses instead once the run has an approval.
  */
 export type OnFailure = (typeof onFailures)[number]
-export const onFailures = ['pause', 'rollback', 'continue', 'fail'] as const
+export const onFailures = ['pause', 'rollback', 'rollbackUntilApproved', 'continue', 'fail'] as const
 
 interface StepBase {
   /** The path from the root, made of step ids or numbered kinds: `move/stop`. Unique within the program. */

@@ -13,6 +13,7 @@ export type RefusalCode =
   | 'state-unavailable'
   | 'host-unreachable'
   | 'restore-impossible'
+  | 'source-undecided'
   | 'not-available'
   // Steps
   | 'assertion'

@@ -5,16 +5,17 @@ internal: true
 description: Asks for approval of a restore without waiting for the answer. etcd.ask-recovery must follow.
 inputs:
   cluster: { type: cluster }
-  question: { type: output, of: recover.question }
+  decision: { type: output, of: recover.revise }
 steps:
   - id: consent
-    name: recover from a snapshot
+    name: ${{ inputs.decision.question.name }}
+    if: inputs.decision.question.asksEarly
     approve:
       early: true
       covers:
         harm: data-loss
-        source: ${{ inputs.question.loss.source }}
-        revision: ${{ inputs.question.loss.revision }}
-        knownRevision: ${{ inputs.question.loss.knownRevision }}
-      consequences: ${{ inputs.question.list }}
-      message: ${{ inputs.question.evidence }}
+        source: ${{ inputs.decision.restore.harm.source }}
+        revision: ${{ inputs.decision.restore.harm.revision }}
+        knownRevision: ${{ inputs.decision.restore.harm.knownRevision }}
+      consequences: ${{ inputs.decision.question.consequences }}
+      message: ${{ inputs.decision.question.evidence }}

@@ -2,27 +2,25 @@
 part: 1
 name: etcd.ask-recovery
 internal: true
-description: Ask for approval. It covers the whole recovery. Aborting or cancelling removes the snapshot copies.
+description: Asks for approval of the whole recovery. Aborting or cancelling removes the snapshot copies.
 inputs:
   cluster: { type: cluster }
-  choice: { type: output, of: recover.choose }
-  question: { type: output, of: recover.question }
-  approved: { type: boolean, default: false }
+  decision: { type: output, of: recover.revise }
   whenRequired: { type: string, default: '', description: Ask only if the policy requires approval for this impact }
 steps:
   - id: consent
-    name: '${{ inputs.choice.planned ? "undo all later writes" : inputs.choice.way == "start" ? "start the members" : "recover from a " + inputs.choice.way }}'
+    name: ${{ inputs.decision.question.name }}
     approve:
-      inAdvance: inputs.approved && inputs.question.replaced.unplaced.size() == 0 # Otherwise Patroni is unprotected.
+      inAdvance: inputs.whenRequired == "" && (inputs.decision.question.isApproved || inputs.decision.question.isAsAnnounced)
       covers:
-        harm: '${{ inputs.choice.way == "start" ? "change" : "data-loss" }}'
-        source: ${{ inputs.question.loss.source }}
-        revision: ${{ inputs.question.loss.revision }}
-        knownRevision: ${{ inputs.question.loss.knownRevision }}
+        harm: '${{ inputs.decision.source.kind == "start" ? "change" : "data-loss" }}'
+        source: ${{ inputs.decision.restore.harm.source }}
+        revision: ${{ inputs.decision.restore.harm.revision }}
+        knownRevision: ${{ inputs.decision.restore.harm.knownRevision }}
       whenRequired: ${{ inputs.whenRequired }}
-      consequences: ${{ inputs.question.list }}
-      message: ${{ inputs.question.evidence }}
+      consequences: ${{ inputs.decision.question.consequences }}
+      message: ${{ inputs.decision.question.evidence }}
     always:
-      - if: outcome in ["aborted", "cancelled"] && inputs.question.paths.size() > 0
+      - if: outcome in ["aborted", "cancelled"] && inputs.decision.restore.paths.size() > 0
         uses: snapshot.discard
-        with: { hosts: '${{ inputs.question.paths.keys() }}', survivor: true }
+        with: { hosts: '${{ inputs.decision.restore.paths.keys() }}', survivor: true }

@@ -31,4 +31,5 @@ steps:
   - if: vars.advice.size() > 0
     notify: { message: "${{ vars.advice.join(' ') }}" }
 outputs:
-  patroni: ${{ vars.patroni + vars.advice }}
+  outcomes: ${{ vars.patroni }}
+  advice: ${{ vars.advice }}

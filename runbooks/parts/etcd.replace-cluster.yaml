@@ -5,24 +5,33 @@ internal: true
 description: Fences the old members, activates the staged data, starts it as a new cluster and verifies the result.
 inputs:
   cluster: { type: cluster }
-  choice: { type: output, of: recover.choose }
-  plan: { type: output, of: recover.plan }
-  restore: { type: output, of: recover.question }
+  planned: { type: output, of: recover.revise, description: The decision before the first change }
+  decision: { type: output, of: recover.revise }
   withData: { type: list, description: From recover.recheck }
   stable: { type: duration }
 with:
-  choice: ${{ inputs.choice }}
-  plan: ${{ inputs.plan }}
   member: ${{ node.member }}
   host: ${{ node.host }}
-  hosts: ${{ inputs.plan.hosts }}
-  initialCluster: ${{ inputs.plan.initialCluster }}
-  branch: ${{ inputs.restore.branch }}
+  hosts: ${{ vars.plan.hosts }}
+  initialCluster: ${{ vars.plan.initialCluster }}
+  branch: ${{ vars.restore.branch }}
 steps:
-  - if: inputs.choice.way != "survivor" # etcd.try-survivor has already fenced the members.
-    call: etcd.fence
+  - set:
+      plan: ${{ inputs.planned.progress.plan }}
+      restore: ${{ inputs.decision.restore }}
+      silent: ${{ inputs.planned.survey.controlPlane.unreachable.filter(h, !(h in inputs.planned.survey.unreachable)) }}
+      saved: ${{ inputs.decision.result.saved }}
+  - if: '!inputs.planned.stopsFirst' # Otherwise etcd.read-members has fenced them.
+    steps:
+      - id: fenced
+        call: etcd.fence
+        with: { decision: '${{ inputs.planned }}' }
+      - set: { saved: '${{ steps.fenced.saved }}' }
+  - if: inputs.planned.survey.controlPlane.planes.size() > 0
+    call: kubernetes.stop-control-plane
+    with: { hosts: '${{ inputs.planned.survey.controlPlane.planes }}' }
   - id: aside
-    forEach: inputs.choice.survey.hosts.filter(h, h.reachable)
+    forEach: inputs.planned.survey.hosts.filter(h, h.reachable)
     as: node
     maxParallel: 10
     steps:
@@ -31,7 +40,7 @@ steps:
         uses: dir.setAside
         undo: dir.restore
   - id: restore
-    forEach: inputs.plan.seats
+    forEach: vars.plan.seats
     as: node
     maxParallel: 10
     steps:
@@ -39,9 +48,9 @@ steps:
         uses: etcd.config.write
         with:
           from: ${{ node.model }}
-          initialCluster: ${{ inputs.plan.initialCluster }}
-          token: ${{ inputs.plan.token }}
-          saved: ${{ inputs.plan.saved }}
+          initialCluster: ${{ vars.plan.initialCluster }}
+          token: ${{ vars.plan.token }}
+          saved: ${{ vars.plan.saved }}
           state: existing
           settings: { force-new-cluster: '' }
         undo: etcd.config.restore
@@ -49,12 +58,12 @@ steps:
         name: '${{ node.host }}: activate the restored data of ${{ node.member }}'
         uses: etcd.restore
         with:
-          path: ${{ inputs.restore.paths[node.host] }}
-          revision: ${{ inputs.restore.revision }}
-          bumpBy: ${{ inputs.restore.bumpBy }}
-          loss: ${{ inputs.restore.loss }}
-          owner: ${{ inputs.choice.survey.owner }}
-          acknowledgeUnreachable: ${{ inputs.choice.acknowledgeUnreachable }}
+          path: ${{ vars.restore.paths[node.host] }}
+          revision: ${{ vars.restore.revision }}
+          bumpBy: ${{ vars.restore.bumpBy }}
+          loss: ${{ vars.restore.harm }}
+          owner: ${{ inputs.planned.survey.owner }}
+          acknowledgeUnreachable: ${{ inputs.planned.request.acknowledgeUnreachable }}
         undo: dir.deactivate
       - id: allow
         uses: service.enable
@@ -65,55 +74,58 @@ steps:
   - id: start # Start the members together, because none of them can serve without quorum.
     uses: service.startTogether
     skippable: true
-    undo:
-      - forEach: inputs.plan.seats
+    undo: # Clients can write until the members have stopped.
+      - call: etcd.unwritten
+      - forEach: vars.plan.seats
         as: node
         steps:
           - uses: service.stop
+      - call: etcd.unwritten
   - id: up
     name: the restored cluster is healthy and has a new ID
     gate: etcd.inspect
-    with: { at: '${{ inputs.plan.at }}', tolerate: [NOSPACE] }
+    with: { at: '${{ vars.plan.at }}', tolerate: [NOSPACE] }
     until: >-
-      !(gate.clusterId in ["", inputs.choice.survey.clusterId]) && gate.leader != "" &&
-      inputs.plan.seats.all(s, gate.byName[s.member].healthy && gate.byName[s.member].host == s.host) &&
-      gate.voters == inputs.plan.seats.size() && gate.learners == 0 && gate.raised.all(a, a.kind == "NOSPACE") &&
-      gate.agree && gate.comparable && gate.revision >= inputs.restore.revision
+      !(gate.clusterId in ["", vars.restore.formerId]) && gate.leader != "" &&
+      vars.plan.seats.all(s, gate.byName[s.member].healthy && gate.byName[s.member].host == s.host) &&
+      gate.voters == vars.plan.seats.size() && gate.learners == 0 && gate.raised.all(a, a.kind == "NOSPACE") &&
+      gate.agree && gate.comparable && gate.revision >= vars.restore.revision
     stable: ${{ inputs.stable }}
     every: 500ms
     timeout: 10m
-    else: The restored members did not become healthy. The old data is kept on every host, and a rollback restores it.
+    else: The restored members did not become healthy. The old data is kept on every host, and a rollback restores it unless clients have written.
     noReturn: ${{ inputs.cluster }} is now serving as a new cluster, and a rollback would lose its new writes.
   - id: record
-    forEach: inputs.plan.moves
+    forEach: vars.plan.moves
     as: node
     steps:
       - uses: inventory.remove
         with:
           member: ${{ node.former }}
           keepHost: false
-          formerId: ${{ inputs.choice.survey.clusterId }}
-      - if: node.host != ""
-        uses: inventory.add
-  - if: inputs.plan.endpointsBefore != inputs.plan.endpoints
+          formerId: ${{ vars.restore.formerId }}
+          successor: { member: '${{ node.member }}', host: '${{ node.host }}' }
+  - if: vars.plan.endpointsBefore != vars.plan.endpoints
     notify:
       message: >-
-        The client endpoints of ${{ inputs.cluster }} have changed from ${{ inputs.plan.endpointsBefore.join(',') }} to
-        ${{ inputs.plan.endpoints.join(',') }}. Update your clients.
+        The client endpoints of ${{ inputs.cluster }} have changed from ${{ vars.plan.endpointsBefore.join(',') }} to
+        ${{ vars.plan.endpoints.join(',') }}. Update your clients.
   - id: counted # Clients may be writing already, so use the initial revision. Older etcdutl cannot bump revisions.
     uses: etcd.keys.count
     with:
-      revision: '${{ steps.up.revision >= inputs.restore.raised ? inputs.restore.raised : inputs.restore.revision }}'
+      revision: >-
+        ${{ vars.restore.revision +
+        (steps.up.revision >= vars.restore.revision + vars.restore.bumpBy ? vars.restore.bumpBy : 0) }}
   - name: the restored keys match the snapshot
     assert:
-      - that: inputs.restore.keys.size() == 0 || steps.counted.keys in inputs.restore.keys
-        else: The snapshot has ${{ inputs.restore.keys[0] }} keys, but the cluster has ${{ steps.counted.keys }}.
+      - that: vars.restore.keys.size() == 0 || steps.counted.keys in vars.restore.keys
+        else: The snapshot has ${{ vars.restore.keys[0] }} keys, but the cluster has ${{ steps.counted.keys }}.
   - set: { alarm: '' }
   - id: space # Alarms are restored with the snapshot. Writes are blocked anyway, so defragmenting costs little.
     name: reclaim space to clear the snapshot's NOSPACE alarm
     if: steps.up.alarms.size() > 0
     steps:
-      - forEach: inputs.plan.seats
+      - forEach: vars.plan.seats
         as: node
         steps:
           - uses: etcd.defragment
@@ -133,20 +145,33 @@ steps:
       - id: locks
         call: etcd.release-locks
         with:
-          replaced: ${{ inputs.restore.replaced }}
-          stoppedAt: '${{ inputs.choice.survey.lost ? inputs.restore.replaced.beganAt : steps.timeline.beganAt }}'
+          replaced: ${{ vars.restore.replaced }}
+          stoppedAt: '${{ inputs.planned.survey.lost ? vars.restore.replaced.beganAt : steps.timeline.beganAt }}'
       - id: told
+        if: vars.silent.size() == 0
         call: etcd-after-change
+      - if: vars.silent.size() > 0 # A control plane host that cannot be reached must not hold up the others.
+        call: etcd-after-change
+        rescue:
+          - notify:
+              { message: 'Not everything that depends on ${{ inputs.cluster }} was updated: ${{ failure.message }}' }
   - set: { encrypted: '' }
-  - if: inputs.choice.way == "survivor"
+  - if: inputs.decision.source.kind == "survivor"
     steps:
       - id: sealed
         call: etcd.encrypt-survivor
-        with:
-          hosts: ${{ inputs.choice.survey.hosts.map(h, h.reachable, h.host) }}
+        with: { hosts: '${{ [inputs.decision.restore.host] }}' }
       - set: { encrypted: '${{ steps.sealed.path }}' }
-outputs:
-  encrypted: ${{ vars.encrypted }} # The new path of the survivor's snapshot, if it has one.
-  alarm: ${{ vars.alarm }}
-  backup: ${{ steps.saved }}
-  patroni: ${{ steps.locks.patroni }}
+  - id: finished
+    uses: recover.revise
+    with:
+      decision: ${{ inputs.decision }}
+      saved: ${{ vars.saved }}
+      restored:
+        alarm: ${{ vars.alarm }}
+        backup: ${{ steps.saved.path }}
+        backupHost: ${{ steps.saved.host }}
+        patroni: ${{ steps.locks.outcomes }}
+        patroniAdvice: ${{ steps.locks.advice }}
+        encrypted: ${{ vars.encrypted }}
+outputs: ${{ steps.finished }}

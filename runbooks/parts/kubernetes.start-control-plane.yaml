@@ -5,12 +5,14 @@ internal: true
 description: Starts the control plane after an etcd restore and finds the objects and pods that were lost.
 inputs:
   cluster: { type: cluster }
-  before: { type: output, of: kubernetes.inspect }
+  hosts: { type: list, description: The hosts to start it on }
+  kubelets: { type: list, description: The hosts whose kubelet to restart }
+  unreachable: { type: list, description: The hosts that could not be reached }
   revision: { type: integer, description: The last revision that the restore preserved }
   stable: { type: duration }
 with:
   host: ${{ host }}
-  hosts: ${{ inputs.before.planes }}
+  hosts: ${{ inputs.hosts }}
 steps:
   # Kubelets terminate unknown pods once they reach an API server, so this is the last chance to list them.
   - id: running
@@ -21,7 +23,9 @@ steps:
   - id: ready
     name: the API servers are ready
     gate: kubernetes.inspect
-    until: gate.apiServersReady && !gate.unreachable.exists(h, h in inputs.before.planes)
+    until: >- # Hosts that cannot be reached do not hold up the others.
+      gate.hosts.exists(h, h.ready) && gate.hosts.all(h, !(h.host in inputs.hosts) || h.ready ||
+      !("kube-apiserver" in h.runs + h.waits))
     timeout: 10m
     else: >-
       etcd was restored, but not every API server is confirmed ready. Check the API server logs on the hosts, with
@@ -30,14 +34,16 @@ steps:
     call: kubernetes.start-everywhere
     with: { what: controllers and scheduler, components: [kube-controller-manager, kube-scheduler] }
   - id: kubelets
-    forEach: inputs.before.kubelets
+    forEach: inputs.kubelets
     as: host
     steps:
-      - uses: kubernetes.kubelet.restart
+      - { uses: kubernetes.kubelet.restart, skippable: true }
   - id: complete
     name: the control plane is fully running and stable
     gate: kubernetes.inspect
-    until: gate.complete && !gate.unreachable.exists(h, h in inputs.before.planes)
+    until: >-
+      gate.hosts.exists(h, h.ready) && gate.hosts.all(h, !(h.host in inputs.hosts) || h.waits.size() == 0 &&
+      (h.ready || !("kube-apiserver" in h.runs)))
     stable: ${{ inputs.stable }}
     timeout: 10m
     else: The API servers became ready, but not all control plane components are confirmed to be running.
@@ -51,9 +57,17 @@ steps:
       host: ${{ steps.complete.hosts.filter(h, h.ready)[0].host }}
       pods: ${{ steps.running.pods }}
       looked: ${{ steps.running.nodes }}
-      lost: ${{ inputs.before.unreachable }}
+      lost: ${{ inputs.unreachable }}
 outputs:
-  running: ${{ steps.running }}
-  complete: ${{ steps.complete }}
-  lost: ${{ steps.lost }}
-  unknown: ${{ steps.unknown }}
+  lostObjects: ${{ steps.lost.objects }}
+  moreObjects: ${{ steps.lost.more }}
+  revivedObjects: ${{ steps.lost.revived }}
+  moreRevived: ${{ steps.lost.moreRevived }}
+  formerData: ${{ steps.lost.from }}
+  unknownPods: ${{ steps.unknown.pods }}
+  otherNodes: '${{ steps.unknown.why == "" ? steps.unknown.nodes : ["(unknown)"] }}'
+  apiServers: ${{ steps.complete.hosts.map(h, h.ready, h.host) }}
+  notKnown: >-
+    ${{ (steps.running.unknown + [steps.lost.why, steps.unknown.why, inputs.unreachable.size() == 0 ? '' :
+    'More may have been lostObjects: the data on ' + inputs.unreachable.join(', ') + ' could not be read.'])
+    .filter(why, why != '') }}

@@ -15,6 +15,7 @@ steps:
     steps:
       - name: '${{ host }}: start ${{ inputs.what }}'
         uses: kubernetes.start
+        skippable: true
         with:
           host: ${{ host }}
           components: ${{ inputs.components }}

@@ -15,7 +15,8 @@ steps:
     steps:
       - name: '${{ host }}: stop ${{ inputs.what }}'
         uses: kubernetes.stop
+        skippable: true
         with:
           host: ${{ host }}
           components: ${{ inputs.components }}
-        undo: kubernetes.start
+        undo: [{ uses: kubernetes.start, skippable: true }]

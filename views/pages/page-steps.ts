@@ -213,6 +213,7 @@ const failureNotes = {
   fail: 'If it fails, the run fails',
   continue: 'If it fails, the run continues',
   rollback: 'If it fails, the run is rolled back',
+  rollbackUntilApproved: 'If it fails before the approval, the run is rolled back',
 } as const
 
 /** Returns the comment above a step in the runbook, as one paragraph. */

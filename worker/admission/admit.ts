@@ -8,6 +8,7 @@ import { requirementsFor, type RunTarget } from '../../dsl/policy/permit.ts'
 import { unanswerableByRules } from '../../dsl/policy/policy-fits.ts'
 import { ownerStep } from '../../dsl/policy/owner.ts'
 import { routineRunbooks } from '../../dsl/systems.ts'
+import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Ability } from '../../dsl/policy/rules.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { isJsonMap, type Json } from '../../dsl/util/json.ts'
@@ -138,6 +139,29 @@ function permitted(
     requirePermission(policy, subject, abilitiesToStart(kind, overrides), target, inventory),
   )
   return { by, signer, roles, standing, rule, unsigned, ...(standing === 'schedule' && { creator: person }) }
+}
+
+/** Returns why the requester of a run could not have started another runbook in the same way, if that is so. */
+export function whyNotPermitted(
+  policy: Policy,
+  admitted: RunAdmitted,
+  runbook: string,
+  inventory: Inventory,
+) {
+  const { kind, by, signer, roles, standing, creator, target } = admitted
+  const person = standing ? creator : by
+  const subjects = [
+    ...(standing ? [{ standing }] : []),
+    ...(person === undefined ? [] : [{ person, signer, roles }]),
+  ]
+  try {
+    for (const subject of subjects)
+      requirePermission(policy, subject, abilitiesToStart(kind, []), { ...target, runbook }, inventory)
+    return undefined
+  } catch (error) {
+    if (error instanceof InputError) return error.message
+    throw error
+  }
 }
 
 /**

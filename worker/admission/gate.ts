@@ -14,13 +14,13 @@ import type { PreviewRequest } from '../../workflows/contract/plan.ts'
 import type { ActionRequest, ElsewhereRequest, RunIdentity } from '../../workflows/contract/ports.ts'
 import type { PreflightRequest } from '../../workflows/contract/preflight.ts'
 import { leastHarm } from '../../workflows/decisions/requirements.ts'
-import { digestOfInputs } from './admit.ts'
+import { digestOfInputs, whyNotPermitted } from './admit.ts'
 import { admitsRuns, type Authority, findEntry } from './authority.ts'
 import { isApproved, validApprovals } from './decisions.ts'
 import { currentExecution, readStart } from './execution.ts'
 import { Recent } from './ledger.ts'
 import { findCallSite } from './steps.ts'
-import { systemOf, systems } from '../../dsl/systems.ts'
+import { declared, systemOf, systems } from '../../dsl/systems.ts'
 import { own } from '../../dsl/util/json.ts'
 import { ownerStep } from '../../dsl/policy/owner.ts'
 import { whyOutsideBackups } from './confinement.ts'
@@ -71,12 +71,17 @@ export class Gate {
       return {}
     }
     this.#require(admitted?.kind !== 'plan' || effect === 'read', 'a plan cannot make changes')
-    const { isRepair } = await this.#site(run, name, request)
+    const { isRepair, runbooks } = await this.#site(run, name, request)
     await this.#requireRoutine(run, request)
     const { ledger, policy: readPolicy, inventory } = this.#authority
     const policy = await readPolicy()
     if (!governs(policy) || !admitted || admitted.adoptedBy !== undefined) return {}
     if (effect === 'read') await this.#requireReadable(run, action, request)
+    for (const plugin of declared) {
+      const runbook = plugin.permissionFor?.({ runbooks, action: name, input: request.with })
+      const why = runbook && whyNotPermitted(policy, admitted, runbook, await inventory())
+      if (why) throw this.#refusal(`this recovery needs the permission for ${runbook}. ${why}`)
+    }
     const readApprovals = async () => validApprovals(policy, await ledger.read(key), await inventory())
     for (const { guard } of request.overrides ?? []) {
       const isOverridden = (await readApprovals()).some(

@@ -10,19 +10,26 @@ export interface CallSite {
   readonly quorum: Quorum
   /** True if the step is inside an `undo` or `always` block. */
   readonly isRepair: boolean
+  /** The runbook, and those that it calls on the way to the step. */
+  readonly runbooks: readonly string[]
 }
 
-const sitesOf = cached(({ steps, quorum }: Program): ReadonlyMap<string, CallSite> => {
+const sitesOf = cached(({ name, steps, quorum }: Program): ReadonlyMap<string, CallSite> => {
   const visit = (some: readonly Step[] = [], around: Omit<CallSite, 'step'>): readonly CallSite[] =>
     some.flatMap((step) => [
       ...(step.kind === 'uses' || step.kind === 'gate' ? [{ ...around, step }] : []),
       ...('steps' in step
-        ? visit(step.steps, { ...around, ...(step.kind === 'call' && { quorum: step.quorum }) })
+        ? visit(step.steps, {
+            ...around,
+            ...(step.kind === 'call' && { quorum: step.quorum, runbooks: [...around.runbooks, step.call] }),
+          })
         : []),
       ...visit(step.rescue, around),
       ...visit([...(step.undo ?? []), ...(step.always ?? [])], { ...around, isRepair: true }),
     ])
-  return new Map(visit(steps, { quorum, isRepair: false }).map((site) => [site.step.key, site]))
+  return new Map(
+    visit(steps, { quorum, isRepair: false, runbooks: [name] }).map((site) => [site.step.key, site]),
+  )
 })
 
 /**

@@ -13,7 +13,7 @@ import { makePlan } from '../../workflows/plan/planner.ts'
 import { loadRunbook } from './load.ts'
 import { preflight, unrecordedReads } from './preflight.ts'
 import type { WorkerParts } from '../parts.ts'
-import { defined, own } from '../../dsl/util/json.ts'
+import { defined, own, recordOf } from '../../dsl/util/json.ts'
 import { systemOf } from '../../dsl/systems.ts'
 import { findUnavailable } from './check-available.ts'
 
@@ -35,9 +35,16 @@ export function planningFor(asking: RunIdentity, parts: WorkerParts, signal: Abo
     const startedAt = new Date().toISOString()
     const given = initialValues(loaded, run, startedAt)
     const unavailable = await findUnavailable({ program: loaded.program, given }, catalogue, inventory)
-    if (unavailable) return unavailable.why
+    if (unavailable) return { why: unavailable.why }
+    const read = unrecordedReads(run, parts, signal)
+    let outlook: string | undefined
     const ports: PlanPorts = {
-      read: unrecordedReads(run, parts, signal),
+      async read(call, ...more) {
+        const output = await read(call, ...more)
+        if (loaded.program.actions[call.action]?.recovery === 'decision')
+          outlook ??= String(recordOf(output)['outlook'])
+        return output
+      },
       preview: async ({ action: name, ...call }, model, unknown, recovery) => {
         const asked = { action: name, request: { ...call, run }, unknown, ...defined({ model, recovery }) }
         return previewAction(actionNamed(catalogue, name), asked, environment, signal)
@@ -57,11 +64,11 @@ export function planningFor(asking: RunIdentity, parts: WorkerParts, signal: Abo
       locked: cluster,
       skipsRecovered: loaded.program.quorum === 'lost',
     })
-    return verdict.kind === 'refused' ? verdict.why : undefined
+    return verdict.kind === 'refused' ? { why: verdict.why } : { outlook }
   }
   return (runbook, inputs) =>
     plan(runbook, inputs).catch((error: unknown) => {
-      if (error instanceof InputError) return error.message
+      if (error instanceof InputError) return { why: error.message }
       throw error
     })
 }
@@ -79,7 +86,7 @@ export async function checkCommands(
   const refusals: string[] = []
   for (const { runbook, cluster, inputs } of commandsIn(message, run.cluster)) {
     if (!isBuiltIn(runbook)) continue
-    const why = await tryPlan(runbook, { ...inputs, cluster })
+    const { why } = await tryPlan(runbook, { ...inputs, cluster })
     if (why !== undefined) refusals.push(`At present, ${runbook} would be refused: ${shortened(why, 1000)}`)
   }
   if (refusals.length === 0) return ''

@@ -1,3 +1,4 @@
+import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { outdatedStep } from '../../dsl/program/outdated.ts'
 import { isQuestion, type OnFailure, type Step } from '../../dsl/program/program.ts'
 import { consentTo } from '../../dsl/policy/decision-names.ts'
@@ -283,7 +284,7 @@ export class Forward implements Direction {
     const decision = this.#decided
     this.#decided = undefined
     if (decision) return this.#carryOut(decision, failed)
-    switch (onFailureOf(failed)) {
+    switch (onFailureOf(failed, this.#run.memory.approved.length > 0)) {
       case 'fail':
         if (failed.context.calls.length > 0 && this.#mayHaveChanged) return this.#askAboutFailure(failed)
         throw this.#failedEnd(failed)
@@ -459,8 +460,14 @@ const lastCheck: Step = {
 }
 
 /** A rescue step without its own `onFailure` inherits it from the rescued step. */
-const onFailureOf = ({ step, context }: FailedStep): OnFailure =>
-  step.onFailure === 'pause' ? (context.rescuing?.onFailure ?? 'pause') : step.onFailure
+function onFailureOf(
+  { step, context, failure }: FailedStep,
+  isApproved: boolean,
+): Exclude<OnFailure, 'rollbackUntilApproved'> {
+  const own = step.onFailure === 'pause' ? (context.rescuing?.onFailure ?? 'pause') : step.onFailure
+  if (own !== 'rollbackUntilApproved') return own
+  return isApproved && failure.code !== ('rejected' satisfies RefusalCode) ? 'pause' : 'rollback'
+}
 
 /** True if an unanswered or rejected step ends the run when nothing has changed yet, instead of asking again. */
 const endsIfUnchanged = ({ kind }: Step): boolean => kind === 'approve' || kind === 'ask'

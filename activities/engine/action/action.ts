@@ -22,10 +22,10 @@ import type { ClusterDiagnosis } from './finding.ts'
 // oxlint-disable-next-line typescript/no-empty-object-type, typescript/no-empty-interface -- see above
 export interface SystemClients {}
 
-export type TryPlan = (
-  runbook: string,
-  inputs: Readonly<Record<string, string>>,
-) => Promise<string | undefined>
+/** `why` is set if the run would be refused. `outlook` says what a recovery would propose and lose. */
+export type PlanOutcome = Readonly<Partial<Record<'why' | 'outlook', string | undefined>>>
+
+export type TryPlan = (runbook: string, inputs: Readonly<Record<string, string>>) => Promise<PlanOutcome>
 
 /** Looks up other runs in the audit log by key. */
 export interface RecordedRuns {
@@ -82,7 +82,7 @@ export interface ActionContext extends SystemClients {
   /** Runs an activity on external workers, once per key, and returns its result. */
   callExternalActivity(call: ExternalActivityCall): Promise<Json>
   /**
-   * Plans a runbook and returns why it would be refused, or `undefined`. Available only in a worker, which has the
+   * Plans a runbook. Available only in a worker, which has the
    * runbooks.
    */
   readonly tryPlan?: TryPlan
@@ -173,6 +173,8 @@ export interface Action extends ActionSpec {
   readonly ofUser?: true
   /** Set for a change whose content the user supplies. The run checks that it has not stopped a member. */
   readonly mayDisrupt?: true
+  /** Set for an emergency stop, which goes on if most hosts are off. The lock leases on the others still count. */
+  readonly needsNoMajority?: true
   /** Validates an input. Throws an `InputError` that lists every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
   /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */
@@ -325,6 +327,7 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
   return Object.freeze({
     ...{ name, title, doc, effect, needs, subject, example },
     ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt }),
+    ...defined({ needsNoMajority: definition.needsNoMajority }),
     input: z.toJSONSchema(input, { io: 'input' }) as JsonSchema,
     output: z.toJSONSchema(output) as JsonSchema,
     timeoutMs: definition.timeoutMs ?? 60_000,

@@ -1,8 +1,7 @@
 import { type Finding, type FindingRemedy, sentences, manualRemedy } from './finding.ts'
-import type { ActionContext } from './action.ts'
+import type { ActionContext, PlanOutcome } from './action.ts'
 
-/** Plans a runbook. Returns why it would be refused, or `undefined` if its plan is accepted. */
-type TryPlan = (remedy: FindingRemedy) => Promise<string | undefined>
+type TryPlan = (remedy: FindingRemedy) => Promise<PlanOutcome>
 
 /** Checks the remedies with the worker's planner, if there is one. */
 export async function planRemedies(found: readonly Finding[], cluster: string, context: ActionContext) {
@@ -35,9 +34,9 @@ export function checkRemedies(findings: readonly Finding[], tryPlan: TryPlan): P
     for (const [at, remedy] of remedies.entries()) {
       const plan = remedy.kind === 'run' ? (plans.get(remedy.command) ?? tryPlan(remedy)) : undefined
       if (plan) plans.set(remedy.command, plan)
-      const why = await plan
+      const { why, outlook } = (await plan) ?? {}
       if (why === undefined) {
-        const text = [...refusals.map(({ value }) => value), remedy.text].join(' ')
+        const text = sentences(...refusals.map(({ value }) => value), remedy.text, outlook)
         return {
           ...finding,
           evidence: [...finding.evidence, ...refusals],

@@ -7,7 +7,7 @@ import { type Action, defineAction, type Definition } from './action.ts'
 
 type PureDefinition<In extends z.ZodObject, Out extends z.ZodObject> = Pick<
   Definition<In, Out>,
-  'name' | 'title' | 'doc' | 'subject' | 'input' | 'output' | 'example' | 'names'
+  'name' | 'title' | 'doc' | 'subject' | 'input' | 'output' | 'example' | 'names' | 'recovery'
 > & { readonly compute: (input: z.output<In>) => z.output<Out> }
 
 /**

@@ -1,6 +1,7 @@
 import type { EventData } from '../../../audit/record/event.ts'
 import { acceptsWrites } from '../../../views/recovery.ts'
 import type { Json } from '../../../dsl/program/program.ts'
+import { recordOf } from '../../../dsl/util/json.ts'
 import type { ActionRequest, FailureKind } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
 import { asJson } from '../../common/as-json.ts'
@@ -18,7 +19,7 @@ export interface ActionEnd {
 export type RecordedCall = ReturnType<typeof recordedCall>
 
 interface Call extends Recorded {
-  readonly action: Pick<Action, 'name' | 'effect'>
+  readonly action: Pick<Action, 'name' | 'effect' | 'recovery'>
   readonly request: ActionRequest
   readonly wait: OutageWait
 }
@@ -31,6 +32,7 @@ export function recordedCall(call: Call) {
   let entry = log.entries()
   const startMs = performance.now()
   const begun = entry('action.begun', beginning(call))
+  let decided: readonly RecordEntry[] = []
   let polls = 0
   let writableAt: string | undefined
   let written = false
@@ -43,7 +45,7 @@ export function recordedCall(call: Call) {
     ...(writableAt !== undefined && { writableAt }),
   })
   /** Records the end of the attempt. For a read, also records the start. */
-  const writeEnd = (end: RecordEntry) => log.write(written ? [end] : [begun, end])
+  const writeEnd = (end: RecordEntry) => log.write([...(written ? [] : [begun]), ...decided, end])
   const outlast = (work: () => Promise<unknown>) =>
     outlastOutage(work, wait).catch((error: unknown) => {
       gaveUp = outageIn(error) !== undefined
@@ -111,6 +113,8 @@ export function recordedCall(call: Call) {
     /** Records the output. Throws if the audit log cannot be written. */
     async ended({ name, output }: ActionEnd) {
       if (recorder.stopped) throw recorder.stopped
+      if (action.recovery === 'decision')
+        decided = [entry('recovery.decided', { decision: asJson(recordOf(output)['record']) })]
       const changed = log.touched || (name === 'action.done' && action.effect !== 'read')
       const why = await finish(entry(name, { output, ...took() }), changed)
       if (why !== undefined) throw finished ? unrecordedEnd(action, name, whyOf(why)) : why

@@ -34,7 +34,7 @@ export interface MarkedChange {
 }
 
 interface LockedAction {
-  readonly action: Pick<Action, 'name' | 'effect'>
+  readonly action: Pick<Action, 'name' | 'effect' | 'needsNoMajority'>
   readonly prepared: PreparedAction
   readonly request: Pick<ActionRequest, 'run' | 'with' | 'quorum'>
   readonly inventory: HostOwners
@@ -70,7 +70,8 @@ export async function requireLocks(
     const why = await held.whyUnlocked?.(address, signal)
     if (why !== undefined) throw refusal(why)
   }
-  const { run, quorum = 'kept' } = locked.request
+  const { run } = locked.request
+  const quorum = locked.action.needsNoMajority ? 'lost' : (locked.request.quorum ?? 'kept')
   const clusters = needed.flatMap((address) => ('cluster' in address ? [address.cluster] : []))
   for (const cluster of run.cluster === undefined ? clusters : [run.cluster]) {
     const why = await held.whyNotAlone?.({ cluster, key: run.key, harms: harms(locked.action), quorum })

@@ -10,45 +10,25 @@ type LostWrites = {
   readonly unmounted: readonly string[]
   /** The unreachable hosts, whose data is unknown. */
   readonly unseen: readonly string[]
-  /** The directories that someone moved aside. */
-  readonly aside: readonly string[]
-  /** The hosts whose database has the lost writes, but no write-ahead log. */
-  readonly withoutLog?: readonly string[]
+  /** False if one of those copies could not be compared with the served data. */
+  readonly isProven: boolean
   readonly restorable: boolean
   readonly overtaken: boolean
   readonly managedBy?: string | undefined
 }
 
-export const restoreWithoutLog = (hosts: readonly string[]): string =>
-  `The data on ${list(hosts)} has no write-ahead log. To restore its database, copy member/snap/db out of the data directory, and pass the copy as snapshotHost and snapshotPath to etcd-restore-over, or to etcd-restore-snapshot if the cluster is down.`
-
 export const ofHistory = {
   'writes-lost': message(
     'The cluster serves an older or different history than it is known to have had, and no recorded restore explains that.',
-    ({
-      cluster,
-      served,
-      newer,
-      unmounted,
-      unseen,
-      aside,
-      withoutLog = [],
-      restorable,
-      overtaken,
-      managedBy,
-    }: LostWrites) =>
+    ({ cluster, served, newer, isProven, unmounted, unseen, restorable, overtaken, managedBy }: LostWrites) =>
       sentences(
-        `${cluster} has lost committed writes, for example because members started empty or from old data. It serves ${served}, which does not continue ${newer.join(' or ')}.`,
+        `${cluster} has lost committed writes, for example because members started empty or from old data. It serves ${served}, which ${isProven ? 'does not' : 'is not known to'} continue ${newer.join(' or ')}.`,
         unmounted.length > 0
           ? `The data disk is not mounted on ${list(unmounted)}, and may have all of those writes. Mount it once etcd is stopped. That hides the data on ${list(unmounted)} that was written without the disk.`
           : !restorable &&
-              aside.length === 0 &&
-              `No copy of those writes was found. If you have one, ${managedBy ? 'restore it with the managing program' : 'pass it to etcd-restore-over'}.`,
+              `No copy of those writes was found. If you have one, ${managedBy ? 'restore it with the managing program' : 'pass it to etcd-recover'}.`,
         unseen.length > 0 &&
           `The data on ${list(unseen)} cannot be reached, and may be the newest. Stop the cluster before that host boots, so that it cannot be overwritten. Then inspect again, also if the host is gone for good.`,
-        aside.length > 0 &&
-          `Someone moved data aside that may be the newest: ${aside.join(' and ')}. To use it, run etcd-force-stop, move it back and inspect again.`,
-        withoutLog.length > 0 && restoreWithoutLog(withoutLog),
         restorable &&
           'To keep the served data instead, as after a deliberate reset or clone, run etcd-accept-loss once.',
         overtaken &&

@@ -54,8 +54,8 @@ export const ofHosts = {
   ),
   'host-returned': message(
     'A host that was left out of the cluster is back online and may serve stale data.',
-    ({ host, cluster, service }: Host & { cluster: string; service: string }) =>
-      `${host} is back after ${cluster} continued without it${service === 'running' ? ', and etcd is running there with the old data' : ''}.`,
+    ({ host, cluster, service, isLed }: Host & { cluster: string; service: string; isLed: boolean }) =>
+      `${host} is back after ${cluster} continued without it${service === 'running' ? ', and etcd is running there with the old data' : ''}.${isLed ? ` It has a leader, so it and ${cluster} both accept writes.` : ''}`,
   ),
   'old-cluster-serving': message(
     'Hosts that a recovery left out have formed a quorum of the old cluster, and accept writes.',

@@ -27,7 +27,7 @@ export const ofQuorum = {
   'cluster-split': message(
     'The members have formed separate clusters. Only an operator can decide which cluster has the data to keep.',
     ({ cluster, clusters, others }: { cluster: string; clusters: Hosts; others: Hosts }) =>
-      `The members of ${cluster} have split into separate clusters, for example because each was restored or started separately: ${list(clusters)}. Writes to one are not in the others and cannot be merged.${others.length > 0 ? ` There are also writes in ${others.join(' and in ')}, which is not being served and may be the original.` : ''} Decide whose data to keep. The command names the serving host with the highest revision.`,
+      `The members of ${cluster} have split into separate clusters, for example because each was restored or started separately: ${list(clusters)}. Writes to one are not in the others and cannot be merged.${others.length > 0 ? ` There are also writes in ${others.join(' and in ')}, which is not being served and may be the original.` : ''}`,
   ),
   'quorum-unknown': lost<{ detail: string }>(
     'Members may still be serving other clients.',

@@ -30,15 +30,9 @@ const clauses = {
   'etcd-remove-member': 'remove the member with etcd-remove-member, which moves its data aside',
   'etcd-finish-join': 'finish adding it or withdraw it with etcd-finish-join',
   'etcd-finish-move': 'finish the move with etcd-finish-move',
-  'etcd-fence-returned': 'fence it with etcd-fence-returned',
-  'etcd-put-back-data':
-    'move the data back into place with etcd-put-back-data, so that a recovery can use it',
+  'etcd-fence-returned': 'fence it and move its data aside with etcd-fence-returned',
   'etcd-recover':
     'recover with etcd-recover, which shows what would be lost and asks before it replaces any data',
-  'kubernetes-restore':
-    'use kubernetes-restore, which shows what would be lost and asks before it replaces any data',
-  'etcd-restore-over':
-    'restore the data with etcd-restore-over, which asks first and backs up what is being served',
   'etcd-export-snapshot':
     'choose a time before the loss from `quorate backups`, and pass it with its timeline to etcd-export-snapshot, which prints the commands that restore it',
   'etcd-force-stop': 'back up and stop the cluster with etcd-force-stop',

@@ -10,7 +10,7 @@ type Place = string
 
 /** The writes that a question says will be lost. */
 export type Extent =
-  | { readonly kind: 'none' | 'any' | 'unreadable'; readonly words: string }
+  | { readonly kind: 'none' | 'any' | 'of-stops' | 'unreadable'; readonly words: string }
   | { readonly kind: 'after'; readonly words: string; readonly ms: number }
   | { readonly kind: 'only-in'; readonly words: string; readonly places: readonly Place[] }
 
@@ -18,17 +18,10 @@ export type Extent =
 export type Claim = { readonly words: string; readonly source: Place } & (
   | { readonly kind: 'nothing-lost' | 'no-manifest' }
   | { readonly kind: 'exactly' | 'at-least'; readonly revisions: number }
-  | { readonly kind: 'keeps-all-of' | 'old-data-kept'; readonly places: readonly Place[] }
+  | { readonly kind: 'old-data-kept'; readonly places: readonly Place[] }
 )
 
-export const claimKinds = [
-  'nothing-lost',
-  'no-manifest',
-  'exactly',
-  'at-least',
-  'keeps-all-of',
-  'old-data-kept',
-] as const
+export const claimKinds = ['nothing-lost', 'no-manifest', 'exactly', 'at-least', 'old-data-kept'] as const
 
 const hostsIn = (text: string): readonly string[] => text.match(/\bh\d\b(?!:)/g) ?? []
 
@@ -44,27 +37,24 @@ export function extentsIn({ consequences, harm, message }: Approval): readonly E
   return consequences.flatMap(({ kind, code, text, brief: words = text }): Extent | [] => {
     if (kind !== 'loss') return []
     if (code === 'other-history') return { kind: 'only-in', words: text, places: placesIn(text) }
+    // A start gives up nothing that a recovery could still propose.
+    if (words.includes('only a backup has')) return { kind: 'of-stops', words }
     if (words.startsWith('none')) return { kind: 'none', words }
     if (words.startsWith('Writes that exist only in this data')) return ofSource(words)
     const [, time] = /^(?:any|possibly) writes after (.*) UTC/.exec(words) ?? []
     if (time) return { kind: 'after', words, ms: Date.parse(`${time}Z`) }
-    const isOpen =
-      /^(unknown|at least revisions|all writes|whatever an unfinished|writes that only the others)/.test(
-        words,
-      )
+    const isOpen = /^(unknown|at least revisions|all writes|whatever an unfinished)/.test(words)
     return { kind: isOpen ? 'any' : 'unreadable', words }
   })
 }
 
 /** Reads the figures in the description of one loss. */
 export function figuresIn(words: string, source: Place): readonly Claim[] {
-  if (/^$|There are none\.|No acknowledged writes will be lost/.test(words))
-    return [{ kind: 'nothing-lost', words, source }]
-  const [, exact] = /(?:amounts to|^After revision \d+:) (\d+) revisions?/.exec(words) ?? []
+  if (/^$|No acknowledged writes will be lost/.test(words)) return [{ kind: 'nothing-lost', words, source }]
+  const [, exact] = /^(\d+) revisions?/.exec(words) ?? []
   const [, least] = /at least (\d+) revisions?/.exec(words) ?? []
-  const [, from, to] = /At least revisions (\d+) to (\d+)/.exec(words) ?? []
   if (exact) return [{ kind: 'exactly', revisions: Number(exact), words, source }]
-  const revisions = least ? Number(least) : Number(to) - Number(from) + 1
+  const revisions = Number(least)
   return revisions > 0 ? [{ kind: 'at-least', revisions, words, source }] : []
 }
 
@@ -73,8 +63,6 @@ export function claimsIn({ consequences = [], harm, message }: Approval): readon
   const source = harm?.source ?? ''
   const own = consequences.flatMap(({ code, text: words }): readonly Claim[] => {
     if (code === 'lost-writes' && source) return figuresIn(words, source)
-    if (code === 'kept-history')
-      return [{ kind: 'keeps-all-of', words, source, places: placesIn(words).slice(0, 1) }]
     if (code === 'snapshot-unknown' && words.includes('has no manifest'))
       return [{ kind: 'no-manifest', words, source }]
     const [, hosts] = /old data is kept(.*)/.exec(code === 'no-rollback' ? words : '') ?? []

@@ -18,10 +18,12 @@ const placeOf = ({ kind, host, path }: Copy): string =>
   kind === 'member' ? host.name : `${host.name}:${path}`
 
 /** Returns the database that a restore from a place would give. */
-function restoredFrom(world: World, place: string): Database | undefined {
+function restoredFrom(world: World, place: string, usesLog = true): Database | undefined {
   const [name = '', path] = place.split(':')
-  const { data, files } = world.hosts.find((one) => one.name === name) ?? {}
-  if (path === undefined) return data && forcedAlone(data).database
+  const { data: inPlace, files, aside } = world.hosts.find((one) => one.name === name) ?? {}
+  const data = path === undefined ? inPlace : aside?.get(path)
+  if (data || path === undefined)
+    return data && (usesLog && !data.lacksLog ? forcedAlone(data) : data).database
   const file = files?.get(path)
   return typeof file === 'object' ? file.database : undefined
 }
@@ -29,20 +31,15 @@ function restoredFrom(world: World, place: string): Database | undefined {
 /** Returns a test for the writes that an extent covers. Older backups of a history count as the one that is named. */
 function coveredBy(world: World, extent: Extent): (write: Write) => boolean {
   if (extent.kind === 'after') return ({ atMs }) => atMs >= extent.ms
-  if (extent.kind !== 'only-in') return () => extent.kind === 'any'
-  const named = copiesIn(world).filter((one) => extent.places.includes(placeOf(one)))
+  if (extent.kind !== 'only-in' && extent.kind !== 'of-stops') return () => extent.kind === 'any'
+  const named = copiesIn(world).filter((one) =>
+    'places' in extent ? extent.places.includes(placeOf(one)) : one.path.includes('/stopped/'),
+  )
   return ({ key }) => named.some(({ has }) => has(key))
 }
 
 /** Returns why a claim is false, or "". `lost` are the writes that the restored database lacks. */
-function whyFalse(
-  { world, writes }: Judge,
-  claim: Claim,
-  database: Database,
-  lost: readonly Write[],
-): string {
-  const copiesAt = (places: readonly string[]) =>
-    copiesIn(world).filter((one) => places.includes(placeOf(one)))
+function whyFalse({ world }: Judge, claim: Claim, database: Database, lost: readonly Write[]): string {
   const most = world.revisions - database.events.length
   const tooMany = 'revisions' in claim && claim.revisions > most ? `At most ${most} revisions are lost.` : ''
   switch (claim.kind) {
@@ -62,13 +59,19 @@ function whyFalse(
         ? ''
         : 'There is no such data.'
     }
-    case 'keeps-all-of': {
-      const lacking = writes.filter(
-        ({ key }) => !hasKey(database, key) && copiesAt(claim.places).some(({ has }) => has(key)),
-      )
-      return lacking.length > 0 ? `It lacks ${keysText(lacking)}.` : ''
-    }
   }
+}
+
+/**
+ * True for a write that only backups still have, after the members went back and passed their revision. Only a hash
+ * shows that, and stopped data has none before etcd 3.6.
+ */
+function isOvertaken({ world, cluster }: Judge, { key, isConcealed }: Write, database: Database): boolean {
+  const copies = copiesIn(world).filter((one) => isInReach(one, cluster()) && one.has(key))
+  return (
+    isConcealed === true &&
+    copies.every((one) => one.kind === 'backup' && one.database.revision <= database.revision)
+  )
 }
 
 /** `where` is the runbook, with a remark on the source if it is another cluster's backup. */
@@ -85,7 +88,9 @@ function judgeClaim(
     judge,
     claim,
     database,
-    owed.filter(({ key, isAnnounced }) => !isAnnounced && !hasKey(database, key)),
+    owed.filter(
+      (one) => !one.isAnnounced && !hasKey(database, one.key) && !isOvertaken(judge, one, database),
+    ),
   )
   if (why) judge.report('false-claim', `${claim.kind} in ${where}`, `"${claim.words}" ${why}`)
 }
@@ -109,12 +114,14 @@ export function judgeQuestion(
   const tests = extents.map((one) => coveredBy(world, one))
   const isCovered = (write: Write) => tests.some((covers) => covers(write))
   const source = approval.harm?.source ?? ''
-  const database = isRestore(approval) ? restoredFrom(world, source) : undefined
+  const database = isRestore(approval)
+    ? restoredFrom(world, source, !approval.message.includes('from the database'))
+    : undefined
   const where =
     database && isForeign(database) ? "a question on another cluster's backup" : `a question of ${runbook}`
   for (const claim of claimsIn(approval)) judgeClaim(judge, claim, where, judge.owed())
   if (!database) return isCovered
-  const lost = judge.owed().filter(({ key }) => !hasKey(database, key))
+  const lost = judge.owed().filter((one) => !hasKey(database, one.key) && !isOvertaken(judge, one, database))
   const unsaid = lost.filter((one) => !isCovered(one) && !one.isAnnounced)
   if (unsaid.length > 0)
     judge.report(
@@ -131,7 +138,7 @@ export function judgeQuestion(
         `${source} has every write of ${placeOf(copy)}.`,
       )
   if (!isNamed) judgeSource(judge, source, database, lost)
-  return (write) => isCovered(write) || unsaid.includes(write)
+  return (write) => !hasKey(database, write.key) && (isCovered(write) || unsaid.includes(write))
 }
 
 /** Judges the source that Quorate has chosen by itself. */
@@ -139,7 +146,7 @@ function judgeSource(judge: Judge, source: string, chosen: Database, lost: reado
   const kept = judge.writes.filter(({ key, isSettled }) => !isSettled && hasKey(chosen, key))
   const usable = copiesIn(judge.world).filter(
     (one) =>
-      isInReach(one, judge.cluster()) &&
+      isInReach({ ...one, kind: one.kind === 'directory' ? 'member' : one.kind }, judge.cluster()) &&
       !one.data?.isDamaged &&
       !one.path.includes('/stopped/') &&
       !judge.confirmedOff.has(one.host.name),
@@ -150,10 +157,24 @@ function judgeSource(judge: Judge, source: string, chosen: Database, lost: reado
     const own = kept.find(({ key }) => !hasKey(database, key))
     const text = `${source} was chosen, and ${placeOf(copy)} also has ${keysText(extra)}.`
     const what = copy.data?.lacksLog ? 'a database without its log' : `a ${copy.kind}`
+    if (copy.kind === 'backup' && isUnlinkable(judge.world, source, copy)) continue
     if (extra[0] && !own) judge.report('needless-loss', what, text)
     else if (extra[0] && own && extra[0].atMs < own.atMs)
       judge.report('history-chosen', 'by its revision', text)
   }
+}
+
+/** True for two backups whose manifests look like those of one history. Only their keys would show otherwise. */
+function isUnlinkable(world: World, source: string, earlier: Copy): boolean {
+  const [own, other] = [source, placeOf(earlier)].map((place) => {
+    const [host = '', path] = place.split(':')
+    return JSON.parse(String(hostNamed(world, host).files.get(`${path}.json`) ?? '{}'))
+  })
+  const isComparable = ['revision', 'version', 'compactRevision'].every(
+    (field) => own[field] === other[field],
+  )
+  const follows = ['takenAt', 'revision', 'term'].every((field) => own[field] >= other[field])
+  return own.clusterId === other.clusterId && follows && !isComparable
 }
 
 /** Judges the outputs of a recovery. `owed` is from its start. */
@@ -211,7 +232,8 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
   const served = world.hosts.find(({ name }) => name === history.served.host)?.data
   // The finding `history-unchecked` makes no claim that a copy is lost.
   if (first?.code === 'history-unchecked') return
-  for (const { kind, host, path, lost, writes } of history.copies) {
+  for (const { kind, host, path, lost, writes, isUnproven } of history.copies) {
+    if (isUnproven && next.text.includes('is not known to continue')) continue
     const copy = copiesIn(world).find(
       (one) => placeOf(one) === (kind === 'member' ? host : `${host}:${path}`),
     )

@@ -29,7 +29,7 @@ export class Judge {
   /** The hosts that an approver has confirmed to stay off. */
   readonly confirmedOff = new Set<string>()
   readonly circumstances = new Set<Circumstance>()
-  /** True if an approver has given up the writes of a member that was removed or replaced. */
+  /** True if an approver has given up the writes of some copies only: by a removal, a replacement or a start. */
   hasRemovedOwnWrites = false
   readonly world: World
   readonly cluster: () => Cluster
@@ -165,7 +165,12 @@ export class Judge {
 
   /** `cause` is "" if a person is to blame. */
   #watchProcesses(cause: string): void {
-    const [twice, leaders] = [runningTwice(this.world), servingLeaders(this.world)]
+    const twice = runningTwice(this.world)
+    const { leftOut = [] } = this.cluster()
+    // A run does not touch a host that was left out before it, and the inspection reports a cluster there.
+    const leaders = servingLeaders(this.world).filter(
+      (one) => !(this.#isByHand.get(one) && leftOut.includes(one.host.name)),
+    )
     const isBoot = cause === 'a boot'
     for (const one of processesOf(this.world))
       if (!this.#isByHand.has(one)) this.#isByHand.set(one, isBoot || cause === '')

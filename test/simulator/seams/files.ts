@@ -13,6 +13,7 @@ import { writeTimeline } from '../../../activities/etcd/recovery/restore/begin-t
 import {
   copyOnSource,
   discard,
+  sendToFirst,
   spread,
 } from '../../../activities/etcd/recovery/restore/snapshot-distribute.ts'
 import { readSnapshot } from '../../../activities/etcd/recovery/restore/snapshot-verify.ts'
@@ -20,7 +21,7 @@ import { measureSize } from '../../../activities/host/inspect/room.ts'
 import { readTextOnHost } from '../../../activities/host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../../activities/host/ssh/remote-host.ts'
 import { nowMs } from '../clock.ts'
-import { type Database, digestOf, hashAt, keysAt } from '../world/data.ts'
+import { type Data, type Database, digestOf, hashAt, keysAt } from '../world/data.ts'
 import { dataDir, hostNamed, type Snapshot } from '../world/world.ts'
 import { databaseBytes, storageVersionOf } from './etcd.ts'
 import { storedRevision } from './reads.ts'
@@ -60,9 +61,14 @@ export const factsOf = ({ database, version, sha256 }: Snapshot) => ({
   storageVersion: storageVersionOf(version, database),
 })
 
+function dataWithFile(remote: Pick<RemoteHost, 'name'>, file: string): Data | undefined {
+  const [{ data, aside }, path] = [logIn(remote), file.replace(/\/member\/snap\/db$/, '')]
+  return path === dataDir ? data : aside.get(path)
+}
+
 standIn(measureSize, async (remote, path) => {
-  const { files, data } = logIn(remote)
-  if (path.startsWith(dataDir)) return data && databaseBytes
+  const { files } = logIn(remote)
+  if (path.startsWith(dataDir)) return dataWithFile(remote, path) && databaseBytes
   const file = files.get(path)
   return typeof file === 'object' ? snapshotBytes : file?.length
 })
@@ -149,6 +155,14 @@ standIn(copyOnSource, async (context, { host, path, file }) => {
     files.set(`${receivedDirectory(first, context)}/${file}`, snapshotAt(first, path)),
   )
   return { first, isBare: false }
+})
+
+standIn(sendToFirst, async (context, _cluster, { host, path, file, to: [name = ''] }) => {
+  const [first, data] = [context.host(name), dataWithFile({ name: host }, path)]
+  if (!data || data.isDamaged) throw new ActionError(`${path} on ${host} is not an etcd snapshot.`)
+  const snapshot = snapshotOf(data.database, logIn({ name: host }).installed)
+  change(first, ({ files }) => files.set(`${receivedDirectory(first, context)}/${file}`, snapshot))
+  return { first, isBare: true }
 })
 
 standIn(spread, async (context, source, { to, file, backup }, directory = receivedDirectory) => {

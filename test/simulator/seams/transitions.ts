@@ -4,6 +4,7 @@ import type { ActionContext } from '../../../activities/engine/action/action.ts'
 import { hex32 } from '../../../activities/etcd/access/database/snapshot-script.ts'
 import { etcdHost } from '../../../activities/etcd/access/host/etcd-host.ts'
 import { asidePrefix, stagingPath, stagingSuffix } from '../../../activities/etcd/access/host/names.ts'
+import { LogRejected } from '../../../activities/etcd/access/temporary/throwaway.ts'
 import { noneReceived } from '../../../activities/etcd/backup/snapshots/received.ts'
 import { activationNote, findFormerData } from '../../../activities/etcd/operations/data/preconditions.ts'
 import {
@@ -164,12 +165,14 @@ export const transitions: Readonly<Record<string, Step<object>>> = {
   },
 }
 
-standIn(tryCopy, async (target) =>
+standIn(tryCopy, async (target, { directory }) =>
   changeOnce(target, (host) => {
-    const { memberId, clusterId, database, lacksLog, isDamaged } = forcedAlone(dataOn(host))
+    const data = host.aside.get(directory) ?? dataOn(host)
+    const { memberId, clusterId, database, lacksLog, isDamaged } = forcedAlone(data)
     const isVoter = database.members.some(({ id, isLearner }) => id === memberId && !isLearner)
-    if (lacksLog || isDamaged || !isVoter)
-      throw new ActionError(`The temporary etcd on ${host.name} did not start.`)
+    const failure = `The temporary etcd on ${host.name} did not start.`
+    if (isDamaged) throw new ActionError(failure)
+    if (lacksLog || !isVoter) throw new LogRejected(failure)
     const path = survivorSnapshot(target.remote, target.cluster.name, target.context)
     const snapshot = snapshotOf(database, host.installed)
     host.files.set(path, snapshot)

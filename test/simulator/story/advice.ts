@@ -1,7 +1,7 @@
 import type { Survey } from '../judge/honesty.ts'
 import { whyUnhealthy } from '../judge/truth.ts'
 import type { World } from '../world/world.ts'
-import { doManualWork, endFaults } from './manual-work.ts'
+import { chooseCopy, doManualWork, endFaults } from './manual-work.ts'
 import type { Session } from './session.ts'
 
 /** An operator who does what etcd-inspect says. */
@@ -32,6 +32,13 @@ export async function followOnce(session: Session, survey: Survey): Promise<'fol
   if (work) return work
   if (next.command === '') return 'stuck'
   const end = await session.run(next.runbook, next.inputs)
+  // Only stopped members can be compared in full.
+  if (
+    'failure' in end &&
+    end.failure.code === 'source-undecided' &&
+    (await chooseCopy(session, end.failure.message))
+  )
+    return 'followed'
   const isCalm =
     session.isUntroubled && world.hosts.every(({ isOn, obstacles }) => isOn && obstacles.size === 0)
   // Only a start shows that etcd rejects a stopped member's data. The next inspection then advises a replacement.

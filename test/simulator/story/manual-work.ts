@@ -73,6 +73,20 @@ function correctInventory(session: Session): boolean {
   return true
 }
 
+/** Adds the members that serve on spares to the inventory. */
+function listMembers(session: Session): boolean {
+  const { spares } = session.judge.cluster()
+  const missing = (servedDatabases(session.world)[0]?.members ?? []).filter(({ peerHost }) =>
+    spares.includes(peerHost),
+  )
+  const add = (byName: Record<string, string>, free: string[]) => {
+    for (const { name, peerHost } of missing) byName[name] = free.splice(free.indexOf(peerHost), 1).join()
+  }
+  if (missing.length > 0)
+    session.byHand('The operator corrects the inventory.', () => editInventory(session.world, add))
+  return missing.length > 0
+}
+
 const usableCopies = ({ world, judge }: Session) =>
   copiesIn(world).filter((one) => isInReach(one, judge.cluster()) && !one.data?.isDamaged)
 
@@ -136,15 +150,47 @@ function recordFormerId(session: Session, text: string): boolean {
   return true
 }
 
-/** Accepts a loss if the advice offers that, and no usable copy has a write that the cluster lacks. */
+/** Ranks data like an operator who knows the applications: by the oldest write that it has and other data lacks. */
+const writesIn = ({ judge }: Session, has: (key: string) => boolean): string =>
+  judge.writes.map(({ key, isSettled }) => Number(!isSettled && has(key))).join('')
+
+/** Accepts a loss if the advice offers that, and no usable copy is better than the served data. */
 async function acceptLoss(session: Session, text: string): Promise<boolean> {
-  const [served] = servedDatabases(session.world)
+  const [served] = servingLeaders(session.world).length === 1 ? servedDatabases(session.world) : []
   if (!served || !text.includes('etcd-accept-loss')) return false
-  const hasMore = usableCopies(session).some(({ database }) =>
-    database.events.some(({ key }) => !hasKey(served, key)),
+  const own = writesIn(session, (key) => hasKey(served, key))
+  const isBest = usableCopies(session).every(
+    ({ database }) => writesIn(session, (key) => hasKey(database, key)) <= own,
   )
-  if (!hasMore) await session.run('etcd-accept-loss')
-  return !hasMore
+  if (isBest) await session.run('etcd-accept-loss')
+  return isBest
+}
+
+/**
+ * Chooses among the copies that a message lists, by running the command for the one with the oldest write that the
+ * others lack. Returns false if it lists none, or if the cluster serves and none has a write that it lacks.
+ */
+export async function chooseCopy(session: Session, text: string): Promise<boolean> {
+  const { world } = session
+  const [served] = servingLeaders(world).length === 1 ? servedDatabases(world) : []
+  const options = [...text.matchAll(/, run `quorate run etcd-recover -c \S+ -i ([^`]+)`/g)].flatMap(
+    ([, words = '']) => {
+      const inputs: Record<string, string> = Object.fromEntries(
+        words
+          .replaceAll("'", '')
+          .split(' -i ')
+          .map((pair) => pair.split('=')),
+      )
+      const { host = inputs['snapshotHost'], directory = inputs['snapshotPath'] ?? '' } = inputs
+      const copy = copiesIn(world).find((one) => one.host.name === host && one.path === directory)
+      const isOfUse = !served || copy?.database.events.some(({ key }) => !hasKey(served, key))
+      if (!copy || (!isOfUse && !text.includes('choose the one'))) return []
+      return { inputs, has: writesIn(session, copy.has) }
+    },
+  )
+  const [best] = options.toSorted((a, b) => b.has.localeCompare(a.has))
+  if (best) await session.run('etcd-recover', best.inputs, false)
+  return best !== undefined
 }
 
 /** By finding: true if it is right to leave the rest to a person, who has to decide or to bring something. */
@@ -182,12 +228,16 @@ export async function doManualWork(
     reconnect(session, on) ||
     (next.command === '' && boot(session, named)) ||
     (findings.some((one) => one.code === 'member-on-other-host') && correctInventory(session)) ||
+    (next.text.includes('lists that host as a spare') &&
+      (correctInventory(session) || listMembers(session))) ||
     correctPeerUrl(session, next.text) ||
     stopClone(session, next.text) ||
     moveStrayAside(session, next.text, on) ||
     configure(session, next.text, on) ||
     recordFormerId(session, next.text) ||
-    (next.command === '' && (await acceptLoss(session, next.text)))
+    ((next.command === '' || next.text.includes('Decide which to keep')) &&
+      (await acceptLoss(session, next.text))) ||
+    (next.command === '' && (await chooseCopy(session, next.text)))
   if (isDone) return 'followed'
   return next.command === '' && isBeyondQuorate[code]?.(session) ? 'ended' : undefined
 }

@@ -140,9 +140,9 @@ async function perform(session: Session, { task, host: index }: Task): Promise<u
     case 'recover-from-survivor':
       return session.run('etcd-recover', { way: task.slice('recover-from-'.length), ...confirming() }, false)
     case 'restore-other-backup': {
-      const runbook = processesOf(world).some(serves) ? 'etcd-restore-over' : 'etcd-restore-snapshot'
+      const wrapper = processesOf(world).some(serves) ? 'etcd-restore-over' : 'etcd-restore-snapshot'
       return session.run(
-        runbook,
+        index % 2 === 0 ? wrapper : 'etcd-recover',
         { snapshotHost: spare.name, snapshotPath: bringOtherBackup(spare, story), ...confirming() },
         false,
       )

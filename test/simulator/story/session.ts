@@ -286,7 +286,7 @@ export class Session {
       'abort'
     run.tried.add(`${answer} ${failure.step}`)
     if (answer === 'approve' && covers) {
-      judge.hasRemovedOwnWrites ||= /-(remove|replace)-member$/.test(run.runbook)
+      judge.hasRemovedOwnWrites ||= source === 'start' || /-(remove|replace)-member$/.test(run.runbook)
       run.approved.push((write) => clusters.has(write.clusterId) && covers(write))
       for (const write of judge.writes) write.isAnnounced ||= covers(write)
     }

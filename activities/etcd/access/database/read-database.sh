@@ -3,7 +3,7 @@
 #
 # Arguments:
 #   bin        the directory of the etcd binaries
-#   data       the data directory
+#   data       the data directory, or a renamed `member` directory
 #   work_dir   Quorate's directory on the host
 #   the rest   the command, without the file
 # Output: the command's output.
@@ -14,6 +14,7 @@ shift 3
 
 db=$data/member/snap/db work=$work_dir/survey
 umask 077
+[ -d "$data/member" ] || db=$data/snap/db
 [ -f "$db" ] || { echo 'the file does not exist' >&2; exit 3; }
 mkdir -p "$work" && copy=$(mktemp "$work/db.XXXXXX") || exit 1
 trap 'rm -f "$copy"' EXIT

@@ -53,10 +53,11 @@ export async function runThrowaway(place: EtcdHost, throwaway: Throwaway): Promi
     if (!(error instanceof JobFailed)) throw error
     const [fatal = '', last = ''] = error.said.split('\n').slice(-2)
     if (!last.startsWith(didNotStart)) throw error
-    const { line, text } = judgeLog(fatal)
+    const { line, text, cause: exit } = judgeLog(fatal)
     const cause = line === '' ? `Its log ends with "${oneLine(fatal, 300)}".` : text
     const hint = aboutData.has(etcdErrorCode(fatal)) ? ` ${explainEtcd(fatal)}` : ''
-    throw new ActionError(`On ${host.name}, ${last}. ${cause}${hint}`, { cause: error })
+    const Failure = hint !== '' || aboutLog.has(exit) ? LogRejected : ActionError
+    throw new Failure(`On ${host.name}, ${last}. ${cause}${hint}`, { cause: error })
   }
 }
 
@@ -64,6 +65,11 @@ export async function runThrowaway(place: EtcdHost, throwaway: Throwaway): Promi
 export function isThrowawayNoted(context: ActionContext, host: RemoteHost, part: string): Promise<boolean> {
   return succeeds(host, 'test', '-f', `${host.workDir}/throwaway/${plainName(jobKey(context, part))}`)
 }
+
+/** A temporary etcd did not start because the log is damaged, or does not fit the database. */
+export class LogRejected extends ActionError {}
+
+const aboutLog: ReadonlySet<string> = new Set(['damagedLog', 'missingSnapshot', 'staleData', 'removed'])
 
 /** Errors caused by the data. The advice for other errors applies only to an etcd run by the service manager. */
 const aboutData: ReadonlySet<EtcdErrorCode> = new Set(['noVoterLeft', 'mixedData', 'staleData'])

@@ -15,6 +15,8 @@ export interface LogComparison {
   readonly hasLeft: boolean
   /** True if the served data continues shared writes, and has had more writes than the copy since then. */
   readonly isOvertaken: boolean
+  /** True if the copy's own writes began after those of the other log, which is therefore the original. */
+  readonly isYounger: boolean
   /** The index of the first entry that only the copy has. */
   readonly partsAt: number
 }
@@ -41,14 +43,16 @@ export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison
   const partsAt = first?.index ?? Infinity
   const before = shared.filter(({ index }) => index < partsAt)
   const writes = own.filter(isWrite).length
-  const since = served.entries.filter((entry) => entry.index >= partsAt && isWrite(entry)).length
+  const since = served.entries.filter((entry) => entry.index >= partsAt && isWrite(entry))
+  const [ownStamp, theirStamp] = [own.find(isWrite), since[0]].map(stampOf)
   return {
     conflicts: partsAt <= last,
     mayHaveWrites: writes > 0 || before.length === 0,
     writes,
     keys: latestKeys(own),
     hasLeft: before.length > 0 && first?.changesMembers === true,
-    isOvertaken: since > writes && before.some(isWrite),
+    isOvertaken: since.length > writes && before.some(isWrite),
+    isYounger: ownStamp !== undefined && theirStamp !== undefined && ownStamp > theirStamp,
     partsAt,
   }
 }
@@ -93,6 +97,16 @@ const isWrite = ({ data, changesMembers }: WalEntry): boolean =>
   !changesMembers &&
   fieldIn(data, request.header) !== undefined &&
   fieldIn(data, request.put, request.deleteRange, request.txn) !== undefined
+
+/**
+ * Returns the low 48 bits of a request's ID: the time at which its member started, followed by a counter. Source: etcd
+ * 3.4 to 3.7, `NewGenerator` in pkg/idutil/id.go.
+ */
+function stampOf(entry: WalEntry | undefined): bigint | undefined {
+  const header = fieldIn(entry?.data, request.header)
+  const id = header && protobufFields(header).get(1)
+  return typeof id === 'bigint' ? BigInt.asUintN(48, id) : undefined
+}
 
 /** Returns the key that an entry writes or deletes. For a transaction, that is the key of its last operation. */
 function keyOf(entry: WalEntry): Buffer | undefined {

@@ -27,7 +27,11 @@ export const placedCopy = z.strictObject({
   overtaken: z.boolean().describe('True if the served data has had more writes since the two parted'),
   superseded: z
     .boolean()
-    .describe('True for a backup of a temporary history, after which the original data returned'),
+    .describe('True for a copy of a temporary history, after which the original data returned'),
+  isUnproven: z
+    .boolean()
+    .default(false)
+    .describe('True if it counts as lost, but could not be compared with the served data'),
 })
 
 export type PlacedCopy = z.output<typeof placedCopy>
@@ -52,7 +56,12 @@ export const copyOf = (
   blankOf(placedCopy, {
     clusterId,
     revision,
-    ...(log && { writes: log.writes, keys: [...log.keys], overtaken: log.isOvertaken }),
+    ...(log && {
+      writes: log.writes,
+      keys: [...log.keys],
+      overtaken: log.isOvertaken,
+      superseded: log.isYounger,
+    }),
     ...more,
   })
 

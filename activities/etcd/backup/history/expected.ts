@@ -71,3 +71,31 @@ function withReversals(newestFirst: readonly Backup[]): readonly ExpectedBackup[
     return { ...evidenceOf(backup), wasUndone }
   })
 }
+
+/** True if two backups have other keys at the same revision. */
+const differ = (a: Backup['manifest'], b: Backup['manifest']): boolean =>
+  (['revision', 'version', 'compactRevision'] as const).every((field) => a[field] === b[field]) &&
+  a.revision > a.compactRevision &&
+  ![a.kvHash, b.kvHash].includes('') &&
+  a.kvHash !== b.kvHash
+
+/** Returns how often the timeline of each backup has gone back since. Backups with equal counts share a history. */
+export function countReversals(found: Pick<Backups, 'backups' | 'timelines'>): ReadonlyMap<Backup, number> {
+  const lineage = lineageIn(found, '')
+  const later = new Map<string, { readonly manifest: Backup['manifest']; readonly count: number }>()
+  const newestFirst = found.backups.toSorted((a, b) => byTakenLast(a.manifest, b.manifest))
+  return new Map(
+    newestFirst.map((backup) => {
+      const { manifest } = backup
+      const timeline = lineage.timelineOf(manifest)
+      const { manifest: next = manifest, count: before = 0 } = later.get(timeline) ?? {}
+      const count =
+        before +
+        Number(
+          manifest.revision > next.revision || exceeds(manifest.term, next.term) || differ(manifest, next),
+        )
+      later.set(timeline, { manifest, count })
+      return [backup, count]
+    }),
+  )
+}

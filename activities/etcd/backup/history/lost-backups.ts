@@ -63,7 +63,18 @@ export function lostAmong(expected: readonly ExpectedBackup[], served: HistoryPo
       const superseded = proven.some(
         ({ wasUndone, at, revision }) => wasUndone && at < one.at && exceeds(revision, one.revision),
       )
-      return copyOf(one, { kind: 'backup', host, path, at: one.at, place, lost: true, overtaken, superseded })
+      const isUnproven = overtaken && one.hash === undefined && !exceeds(one.term, served.term)
+      return copyOf(one, {
+        kind: 'backup',
+        host,
+        path,
+        at: one.at,
+        place,
+        lost: true,
+        overtaken,
+        superseded,
+        isUnproven,
+      })
     })
     .toSorted((a, b) => b.revision - a.revision)
 }

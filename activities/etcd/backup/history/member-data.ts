@@ -71,7 +71,7 @@ export function placeMember(data: HostData, served: HistoryPoint, lost: readonly
     memberId,
     place,
     // The served data may come from a snapshot that has those writes, and no log shows that.
-    ...(clusterId !== served.clusterId && { writes: 0 }),
+    ...(clusterId !== served.clusterId && { writes: 0, superseded: false, isUnproven: true }),
     lost: wasServed && data.term !== 1 && hasOwnWrites({ place }),
   })
 }

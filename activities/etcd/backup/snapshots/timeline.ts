@@ -20,6 +20,8 @@ export const timelineRecord = z.object({
   parent: z.string(),
   /** The last revision of the parent that was restored. */
   revision: z.int(),
+  /** Set if a member's data was restored: that member, as HOST/MEMBER-ID. */
+  source: z.string().optional(),
   run: z.string(),
   /** Set if an operator accepted a loss: the members whose own writes were given up, as HOST/MEMBER-ID. */
   givenUp: z.array(z.string()).optional(),

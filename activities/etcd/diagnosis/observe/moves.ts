@@ -130,6 +130,12 @@ function formerId({ from, hosts, clusterId }: InterruptedMove): string {
 /** The suffix that `dir.setAside` appends: the run key and a timestamp. */
 const setAsideName = /\.quorate-([^/]+)-(\d{8}T\d{6}Z)$/
 
+/** Returns when a run moved a directory aside, or undefined if none did. */
+export function setAsideMs(path: string): number | undefined {
+  const time = setAsideName.exec(path)?.[2]
+  return time ? Date.parse(time.replace(/^(....)(..)(..T..)(..)/, '$1-$2-$3:$4:')) : undefined
+}
+
 /**
  * Returns the data that a restore moved aside on member hosts, provided that the restore has not yet installed new
  * data. A recovery only sees data in the data directory. Copies older than the fence are stale and are ignored.

@@ -16,7 +16,7 @@ import { examineStart } from './next-start.ts'
 import type { Observation, ObservedHost } from './observation.ts'
 import { awaitRestarts } from '../../access/managers/restarts.ts'
 import { examineRunning } from './running.ts'
-import { examineSpare } from './spare.ts'
+import { examineSpare, withSpares } from './spare.ts'
 import { etcdHost, type ClusterScope } from '../../access/host/etcd-host.ts'
 import { observePatroni } from './patroni.ts'
 import { observeManaged } from './managed.ts'
@@ -67,7 +67,8 @@ async function observeOnce(
     asked.then(({ etcd }) => observeNetwork(scope, etcd, details ? byHost : new Map())),
     readOwnCertificates(cluster),
   ])
-  const { etcd, quorum } = members
+  const { etcd } = members
+  const quorum = await withSpares(scope, members.quorum, before)
   const isLost = quorum.lost !== 'no'
   const examine = async (host: ObservedHost) => {
     const target = hostNamed(host.host)
@@ -89,6 +90,7 @@ async function observeOnce(
   return {
     ...members,
     ...space,
+    quorum,
     cluster: cluster.name,
     hosts,
     readdressed,

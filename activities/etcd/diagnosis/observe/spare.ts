@@ -1,3 +1,6 @@
+import { type QuorumVerdict, unasked } from '../../quorum/guards/quorum-lost.ts'
+import { ifAnswered } from '../../access/client/errors.ts'
+import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { attempt } from '../../../common/failure.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { checkCertificateFiles } from '../../config/files/certificates.ts'
@@ -53,4 +56,33 @@ async function findMissingPrerequisites(to: EtcdHost, from: EtcdHost): Promise<r
     ({ kind, severity }) => severity === 'breaks' && (kind === 'service' || kind === 'closed'),
   )
   return [...certificates, ...lasting.map(findingText)]
+}
+
+/** Withdraws the verdict that quorum is lost if the cluster has a leader on a spare, as after a move by hand. */
+export async function withSpares(
+  { context, cluster }: ClusterScope,
+  verdict: QuorumVerdict,
+  hosts: readonly ObservedHost[],
+): Promise<QuorumVerdict> {
+  if (!verdict.recoverable) return verdict
+  const ids = hosts.flatMap(({ member, clusterId }) => (member !== '' && clusterId) || [])
+  const running = hosts.filter(
+    ({ member, leftOut, service }) => member === '' && !leftOut && service === 'running',
+  )
+  const led = await Promise.all(
+    running.map(async ({ host }) => {
+      const status = await ifAnswered(
+        context.cluster(cluster.name).endpoint(host).status({ signal: context.signal }),
+      )
+      return status && status.leader !== '0' && (ids.length === 0 || ids.includes(status.clusterId))
+        ? host
+        : []
+    }),
+  )
+  const names = led.flat().join(', ')
+  if (names === '') return verdict
+  return unasked(
+    verdict.voters,
+    `etcd on ${names} has a leader, but the inventory lists that host as a spare. If a member was moved or added there, correct the inventory. Otherwise stop etcd there.`,
+  )
 }

@@ -9,8 +9,7 @@ import { judgeEnded } from './member-down.ts'
 import { judgeClosed, judgeMembers } from './members.ts'
 import { judgePeering } from './peers.ts'
 import { judgeSpace } from './quota.ts'
-import { decideRecovery, judgeSplit } from './recovery.ts'
-import { confirming } from './replacement.ts'
+import { judgeOutage, judgeSplit } from './recovery.ts'
 import { hasEnded } from './standing.ts'
 import { judgeSize, judgeVersions } from './versions.ts'
 import { type Finding, manualRemedy } from '../../../engine/action/finding.ts'
@@ -47,7 +46,7 @@ function withQuorum(seen: Observation): readonly RuleFinding[] {
   const nextStart = seen.hosts.flatMap(nextStartFindings)
   const hasScript = ({ remedies }: RuleFinding): boolean => remedies.some((remedy) => 'script' in remedy)
   const { stopped: hosts } = seen.controlPlane
-  const restart = run('kubernetes-restore', confirming(seen.hosts))
+  const restart = run('etcd-recover')
   return [
     ...judgeDisks(seen),
     ...nextStart.filter(hasScript),
@@ -66,7 +65,7 @@ function withQuorum(seen: Observation): readonly RuleFinding[] {
 }
 
 function withoutQuorum(seen: Observation): readonly RuleFinding[] {
-  const { finding } = decideRecovery(seen)
+  const { finding } = judgeOutage(seen)
   const isOther = ({ code }: RuleFinding) =>
     code !== 'certificates-expire' || finding.code !== 'quorum-certificates-expired'
   const others = seen.hosts.filter(({ member, host }) => member !== '' && host !== finding.evidence['host'])

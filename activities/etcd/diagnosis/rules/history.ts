@@ -11,8 +11,8 @@ export function newerTexts(lost: readonly PlacedCopy[]): readonly string[] {
   return lost.filter((one) => one.kind === 'member' || one === best).map(copyText)
 }
 
-export const restoreOver = ({ hosts }: Observation, inputs: RunProposal['inputs'] = {}): RunProposal => ({
-  ...run('etcd-restore-over', { ...inputs, ...confirming(hosts) }),
+export const restoreOf = ({ hosts }: Observation, inputs: RunProposal['inputs'] = {}): RunProposal => ({
+  ...run('etcd-recover', { ...inputs, ...confirming(hosts) }),
   discards: 'writes',
 })
 
@@ -21,7 +21,7 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   const { cluster, history, hosts } = seen
   const lost = lostCopies(history)
   if (!history || lost.length === 0) return undefined
-  const copies = lost.filter(({ kind }) => kind !== 'observation')
+  const copies = [...lost.filter(({ kind }) => kind !== 'observation'), ...movedAside(history)]
   const unmounted = hosts.filter(isUnmounted).map(({ host }) => host)
   const unseen = hosts
     .filter(({ member, reachable }) => member !== '' && !reachable && !seen.etcd.byName[member]?.healthy)
@@ -29,19 +29,11 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   const restorable = copies.length > 0
   const overtaken = restorable && unmounted.length === 0 && copies.every((one) => one.overtaken)
   const served = copyText({ ...history.served, at: '' })
-  const aside = movedAside(history).map(copyText)
-  const withoutLog = hosts
-    .filter(
-      ({ host, memberId, status }) =>
-        memberId === '' && !status && lost.some((one) => one.kind === 'member' && one.host === host),
-    )
-    .map(({ host }) => host)
   const evidence = {
-    ...(withoutLog.length > 0 && { withoutLog }),
-    aside,
     cluster,
     served,
-    newer: newerTexts(lost),
+    newer: [...newerTexts(lost), ...movedAside(history).map(copyText)],
+    isProven: lost.every(({ isUnproven }) => !isUnproven),
     unmounted,
     unseen,
     restorable,
@@ -50,20 +42,17 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   if (seen.managed)
     return found(
       'writes-lost',
-      { ...evidence, unseen: [], aside: [], managedBy: seen.managed.by },
+      { ...evidence, unseen: [], managedBy: seen.managed.by },
       restorable ? { runbook: 'etcd-export-snapshot' } : { ...run('etcd-accept-loss'), discards: 'writes' },
     )
   const { host: serving, clusterId } = history.served
   const isUnread = hosts.some(({ host, reachable }) => host === serving && !reachable)
   if (isUnread && lost.every((one) => one.clusterId !== clusterId))
     return found('history-unchecked', { cluster, host: serving, served, older: evidence.newer })
-  if (unmounted.length + unseen.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
-  if (!restorable && aside.length > 0) return found('writes-lost', evidence, run('etcd-force-stop'))
+  // Once the cluster has stopped, nothing shows a loss that it has overtaken.
+  if (unmounted.length > 0 || (unseen.length > 0 && !overtaken))
+    return found('writes-lost', evidence, run('etcd-force-stop'))
   if (copies.every(({ superseded }) => superseded))
     return found('writes-lost', evidence, { ...run('etcd-accept-loss'), discards: 'writes' })
-  return found(
-    'writes-lost',
-    evidence,
-    overtaken || aside.length > 0 ? afterRepair(restoreOver(seen)) : restoreOver(seen),
-  )
+  return found('writes-lost', evidence, overtaken ? afterRepair(restoreOf(seen)) : restoreOf(seen))
 }

@@ -42,7 +42,11 @@ function judgeReach(all: Observation, seen: ObservedHost): RuleFinding | undefin
   if (leftOut && fenced && service === 'stopped' && fencedBy.startsWith(plugin.system.fence))
     return upkeep(found('host-fenced', { host, cluster }, run('etcd-fence-returned')))
   if (leftOut && reachable)
-    return found('host-returned', { host, cluster, service }, run('etcd-fence-returned'))
+    return found(
+      'host-returned',
+      { host, cluster, service, isLed: seen.ledBy !== undefined },
+      run('etcd-fence-returned'),
+    )
   if (leftOut) return upkeep(found('host-left-out', { host, cluster }))
   if (reachable || (member !== '' && !etcd.byName[member]?.reachable)) return undefined
   return upkeep(found('host-unreachable', { host, member, ssh: seen.why }))

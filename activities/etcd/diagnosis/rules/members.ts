@@ -8,7 +8,7 @@ import { removal, replacements } from './replacement.ts'
 import { clusterOn, obstacleOf } from './standing.ts'
 import { copyText } from '../../backup/history/copy.ts'
 import { hasOwnWrites } from '../../backup/history/place.ts'
-import { restoreOver } from './history.ts'
+import { restoreOf } from './history.ts'
 
 /**
  * Diagnoses the members of a cluster that has quorum. Findings are ordered so that no remedy is refused: members that
@@ -84,7 +84,7 @@ function judgeClone(seen: Observation): RuleFinding | undefined {
         (b.status?.revision ?? 0) - (a.status?.revision ?? 0) || Number(a === copy) - Number(b === copy),
     )
     const evidence = { member: original.member, host: original.host, copy: copy?.host }
-    return found('member-cloned', evidence, ifRepairFails(restoreOver(seen, { host: best?.host ?? '' })))
+    return found('member-cloned', evidence, ifRepairFails(restoreOf(seen, { host: best?.host ?? '' })))
   }
   return undefined
 }

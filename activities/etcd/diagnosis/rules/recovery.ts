@@ -9,16 +9,16 @@ import { nextStartFindings } from './hosts.ts'
 import { confirming } from './replacement.ts'
 import { clusterOn, type HostStanding, isUnmounted, classifyHost, obstacleOf } from './standing.ts'
 import { copyText, lostCopies } from '../../backup/history/copy.ts'
-import { newerTexts, restoreOver } from './history.ts'
+import { newerTexts, restoreOf } from './history.ts'
 import { hasOwnWrites } from '../../backup/history/place.ts'
 
-export interface RecoveryDecision {
+export interface OutageVerdict {
   readonly finding: RuleFinding
   /** `none`: something else must be fixed first, or there is not enough information. */
-  readonly way: 'start' | 'restore' | 'none'
+  readonly method: 'start' | 'restore' | 'none'
 }
 
-const none = (finding: RuleFinding): RecoveryDecision => ({ finding, way: 'none' })
+const none = (finding: RuleFinding): OutageVerdict => ({ finding, method: 'none' })
 
 const names = (hosts: readonly ObservedHost[]): readonly string[] => hosts.map(({ host }) => host)
 
@@ -41,10 +41,10 @@ export function hostsThat({ hosts }: Pick<Observation, 'hosts'>, ...standings: r
 }
 
 /**
- * Decides how to recover a cluster whose quorum is lost or unknown. etcd-inspect, incidents and all recoveries share
- * this decision. It accepts data loss only if too few members can have usable data.
+ * Diagnoses a cluster whose quorum is lost or unknown, for etcd-inspect, incidents and recoveries. It calls for a
+ * restore only if too few members can have usable data.
  */
-export function decideRecovery(seen: Observation): RecoveryDecision {
+export function judgeOutage(seen: Observation): OutageVerdict {
   const { cluster, etcd, quorum: verdict } = seen
   const { quorum, voters } = etcd
   const lost: Lost = { cluster, quorum, voters, why: verdict.lost === 'yes' ? undefined : verdict.why }
@@ -59,23 +59,26 @@ export function decideRecovery(seen: Observation): RecoveryDecision {
   }
   const aside = setAsideByRestore(seen.hosts).map(({ host }) => host)
   if (aside.length > 0)
-    return none(found('quorum-data-set-aside', { ...lost, hosts: aside }, run('etcd-put-back-data')))
+    return {
+      method: 'restore',
+      finding: found('quorum-data-set-aside', { ...lost, hosts: aside }, restoreOf(seen)),
+    }
   const unknown = hostsThat(seen, 'unknown')
   // A disk that cannot be read may have all the data, so it must be repaired first.
   const isHidden = able.some(isUnmounted) || (unknown.length > 0 && able.length < quorum)
   const others = newerTexts(lostCopies(seen.history))
   if (seen.history && others.length > 0 && !isHidden) {
     const evidence = { ...lost, best: copyText(seen.history.served), others }
-    return { way: 'restore', finding: found('quorum-history-differs', evidence, restoreOf(seen)) }
+    return { method: 'restore', finding: found('quorum-history-differs', evidence, restoreOf(seen)) }
   }
-  if (able.length >= quorum) return decideStart(seen, lost)
+  if (able.length >= quorum) return judgeStart(seen, lost)
   const error = unknown.map(whyUnknown).join(' ')
   if (unknown.length > 0) return none(found('quorum-data-unknown', { ...lost, hosts: names(unknown), error }))
   const diskless = able.filter(isUnmounted)
   const mount = diskless.map((host) => obstacleOf(host, 'other-data')?.text).join(' ')
   if (diskless.length > 0)
     return none(found('quorum-data-unknown', { ...lost, hosts: names(diskless), error: mount }))
-  return { way: 'restore', finding: judgeLoss(seen, able, lost) }
+  return { method: 'restore', finding: judgeLoss(seen, able, lost) }
 }
 
 export function judgeSplit(seen: Observation): RuleFinding {
@@ -86,17 +89,12 @@ export function judgeSplit(seen: Observation): RuleFinding {
       const [id] = hosts.filter((each) => each.host === host).map(clusterOn)
       return `${host} (cluster ${id || 'unknown'}, revision ${revision})`
     })
-  const host = history?.served.host
   const others = (history?.copies ?? [])
     .filter(
       (copy) => hasOwnWrites(copy) && etcd.members.some((one) => one.host === copy.host && !one.reachable),
     )
     .map(copyText)
-  return found(
-    'cluster-split',
-    { cluster, clusters, others },
-    afterRepair(restoreOver(seen, host ? { host } : {})),
-  )
+  return found('cluster-split', { cluster, clusters, others }, restoreOf(seen))
 }
 
 /** Finds a common cause that disconnects so many members that the remaining members cannot form a quorum. */
@@ -117,7 +115,7 @@ function judgeCommonCause(
 }
 
 /** Handles the case in which enough members still have their data, so no data loss is necessary. */
-function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
+function judgeStart(seen: Observation, lost: Lost): OutageVerdict {
   const [running, stopped] = [hostsThat(seen, 'runs'), hostsThat(seen, 'startable')]
   const [broken] = hostsThat(seen, 'repair')
   const start = run('etcd-recover', confirming(seen.hosts))
@@ -153,14 +151,7 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
     restored.length === 0
       ? found('quorum-members-stopped', { ...lost, hosts: names(stopped) }, start)
       : found('quorum-restore-unfinished', { ...lost, hosts: names(restored), formerData }, start)
-  return { way: 'start', finding }
-}
-
-function restoreOf(seen: Observation): RunProposal {
-  // A Kubernetes control plane must be stopped during a restore. After a plain restart of the members, the control
-  // plane reconnects by itself.
-  const runbook = seen.controlPlane.planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
-  return { ...run(runbook, confirming(seen.hosts)), discards: 'writes' }
+  return { method: 'start', finding }
 }
 
 function judgeLoss(seen: Observation, able: readonly ObservedHost[], lost: Lost): RuleFinding {

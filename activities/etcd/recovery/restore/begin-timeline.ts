@@ -23,6 +23,7 @@ export const branchPoint = z.strictObject({
     .describe('The previous timeline of the cluster; "" if it cannot be determined from any host'),
   parent: z.string().describe('The timeline of the restored data; "" if unknown'),
   revision: z.int().describe('The last restored revision of the parent timeline'),
+  source: z.string().optional().describe('The member whose data was restored, as HOST/MEMBER-ID'),
 })
 
 const where = {
@@ -39,7 +40,7 @@ export const timelineBegin = defineAction({
   subject: ['cluster'],
   input: z.strictObject({
     ...where,
-    branch: branchPoint.describe('From recover.question'),
+    branch: branchPoint.describe('Where the restored data comes from'),
     givenUp: z
       .array(z.string())
       .optional()

@@ -2,7 +2,7 @@ import { isNoHost } from '../../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
 import { readMatchOutlook } from '../../config/binaries/match.ts'
-import { allOf, type Answer, no, unknown, unlessProblems, yes } from '../../../common/answer.ts'
+import { allOf, type Answer, unknown, unlessProblems, yes } from '../../../common/answer.ts'
 import { attempt } from '../../../common/failure.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { checkPodDataDir } from '../../config/files/pod-data.ts'
@@ -19,9 +19,9 @@ interface Restore {
   readonly seats: readonly Readonly<Record<'member' | 'host' | 'model', string>>[]
   /** False if no host has a configuration, so that the backup must supply one. */
   readonly hasModel: boolean
-  readonly snapshotHost: string
-  readonly snapshotPath: string
-  readonly survivor: string
+  readonly snapshot?: Readonly<Record<'host' | 'path', string>>
+  /** A data directory and its database. `isOpened`: a temporary etcd starts on a copy of it. */
+  readonly data?: Readonly<Record<'host' | 'path' | 'file', string>> & { readonly isOpened: boolean }
 }
 
 /** The data to restore. */
@@ -80,7 +80,6 @@ export async function canRestore(context: ActionContext, cluster: Cluster, resto
       ...answers.map((each) => ('why' in each ? unknown(each.why) : each.value)),
     ]),
     saved,
-    snapshot: source?.snapshot,
     newPrograms: seats.filter((_, at) => outlooks[at]?.changes).map(({ host }) => host),
   }
 }
@@ -91,14 +90,19 @@ async function sourceOf(
   cluster: Cluster,
   restore: Restore,
 ): Promise<Source | Answer> {
-  const { survivor, snapshotHost: host, snapshotPath: path } = restore
-  if (survivor !== '') {
-    const { copy, snapshot } = await measureSurvivor(etcdHost({ cluster, host: survivor }, context))
-    return { host: survivor, bytes: snapshot.bytes, version: '', needs: [copy, snapshot] }
+  const { data, snapshot: place } = restore
+  if (data) {
+    const { copy, snapshot } = await measureSurvivor(etcdHost({ cluster, host: data.host }, context), data)
+    return {
+      host: data.host,
+      bytes: snapshot.bytes,
+      version: '',
+      needs: data.isOpened ? [copy, snapshot] : [],
+    }
   }
-  if (path === '') return yes
-  if (host === '') return no('Set both snapshotHost and snapshotPath, or neither.')
-  const found = await findSnapshot(context, cluster, { host, path })
+  if (!place) return yes
+  const { host } = place
+  const found = await findSnapshot(context, cluster, place)
   if ('is' in found) return found
   const version = found.backup?.manifest.storageVersion ?? ''
   return { host, bytes: found.bytes, version, needs: [], snapshot: found }

@@ -34,7 +34,10 @@ export async function findSnapshot(
   const files = readableAt(context, cluster.name, host)
   const where = files.label(path)
   if (host === workersMachine && !isAbsolute(path)) return no(`${where} must be an absolute path.`)
-  const [bytes, backup] = await Promise.all([files.size(path), manifestOf(context, cluster.name, host, path)])
+  const [bytes, manifest] = await Promise.all([files.size(path), readManifest(files, `${path}.json`)])
+  // A file that was renamed together with its manifest still has that size.
+  const isOfFile = isNoHost(host) || manifest?.file === basename(path) || manifest?.storedBytes === bytes
+  const backup = manifest && isOfFile ? { host, path, manifest, present: true } : undefined
   if (bytes === undefined) return no(`File ${where} not found. Specify an existing snapshot.`)
   if (backup !== undefined) {
     const { storedBytes, sizeBytes, recipients } = backup.manifest
@@ -56,12 +59,6 @@ export async function findSnapshot(
   if (packings.length > 0) return { bytes: databaseBytes, backup, packings, isBare: false }
   if (bytes < databaseBytes) return no(cutOff(where, bytes, databaseBytes))
   return { bytes, backup, packings, isBare: lacksHash(bytes) }
-}
-
-async function manifestOf(context: DestinationContext, cluster: string, host: string, path: string) {
-  const manifest = await readManifest(readableAt(context, cluster, host), `${path}.json`)
-  const isOfFile = isNoHost(host) || (manifest?.cluster === cluster && manifest.file === basename(path))
-  return manifest && isOfFile ? { host, path, manifest, present: true } : undefined
 }
 
 /** Returns warnings for a missing manifest and a missing hash. */

@@ -6,7 +6,7 @@ import { initialClusterText } from '../../config/files/member-settings.ts'
 import { findPeerUrls } from '../../config/files/member-urls.ts'
 import { hostsOf } from '../../access/client/pool.ts'
 import { asJson } from '../../../common/as-json.ts'
-import { blankOf } from '../../../common/blank.ts'
+import { blankOf, withBlanks } from '../../../common/blank.ts'
 import { RefusedError } from '../../../common/failure.ts'
 import { fieldsOf, listOf, textOf } from '../../../common/given.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
@@ -14,15 +14,14 @@ import { layoutOn } from '../../access/client/look-up.ts'
 import { refuseStaticPod } from '../../access/managers/static-pod.ts'
 import { serviceManager } from '../../access/managers/manager.ts'
 import { canRestore } from './can-restore.ts'
-import { type RecoveryChoice, recoveryChoice } from './choice.ts'
-import { unknownAbout, manifestViews } from './named-snapshot.ts'
-import { placementSentences } from '../survey/sentences.ts'
+import { decision, type Source } from '../decision/decision.ts'
+import { databaseFile } from '../survey/copy.ts'
+import { quorumOf } from '../../quorum/status/serving.ts'
 import { restoreToken } from './restore-stage.ts'
 import { noSavedSettings, savedSettings } from '../../config/files/saved-settings.ts'
 import { endpointsOn } from '../../applications/clients/endpoints.ts'
 import { findKnownServers } from '../../applications/clients/patroni-servers.ts'
 import { knownServers } from '../../applications/patroni/hold.ts'
-import { backupView } from '../../backup/snapshots/view.ts'
 
 export const placement = z.strictObject({
   seats: z
@@ -46,7 +45,6 @@ export const placement = z.strictObject({
   hosts: z.array(z.string()).describe('The hosts of these members'),
   endpointsBefore: z.array(z.string()).default([]).describe("The old members' client URLs"),
   endpoints: z.array(z.string()).default([]).describe("The restored members' client URLs"),
-  hasPatroni: z.boolean().default(false).describe('True if the inventory declares Patroni'),
   patroni: knownServers
     .default([])
     .describe('The Patroni servers to put on hold, even if the data lacks their keys'),
@@ -58,23 +56,10 @@ export const placement = z.strictObject({
     .describe(
       'Assigned spares on which etcd must be installed first. Each spare needs the same version as its `model` host',
     ),
-  snapshotUnknown: z
-    .array(z.string())
-    .describe('Warnings about what cannot be determined about the snapshot'),
-  backups: z
-    .array(backupView)
-    .default([])
-    .describe("Details from the snapshot's manifest; empty if there is none"),
-  snapshotPlain: z
-    .boolean()
-    .describe('True if the snapshot can be verified in place: it is not packed and has a hash'),
   left: z.array(z.string()).describe('Members left without a host, to be re-added later'),
   moves: z
     .array(z.strictObject({ former: z.string(), member: z.string(), host: z.string() }))
     .describe('Inventory changes: the moved members, followed by the members left without a host (host "")'),
-  placement: z
-    .string()
-    .describe('A clause that says where each member will run and which members have no host'),
   outlook: z
     .string()
     .describe(
@@ -95,37 +80,26 @@ export const recoverPlan = defineAction({
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    choice: recoveryChoice.describe('The output of recover.choose'),
+    decision: decision.describe('The output of recover.decide'),
   }),
   output: placement,
-  example: { cluster: 'demo', choice: asJson(blankOf(recoveryChoice, { cluster: 'demo', way: 'snapshot' })) },
+  example: { cluster: 'demo', decision: asJson(blankOf(decision)) },
   // Derives the sentences and moves from the members that a runbook test gives.
   complete: (given) => {
     const seats = listOf(given['seats'])
       .map(fieldsOf)
       .map((seat) => ({ former: textOf(seat['member']), ...seat }))
     const placed = seats.map((seat) => ({ member: '', host: '', moved: false, ...seat }))
-    const blank = {
-      saved: noSavedSettings,
-      newPrograms: [],
-      backups: [],
-      snapshotUnknown: [],
-      snapshotPlain: true,
-      hosts: [],
-      endpointsBefore: [],
-      endpoints: [],
-      patroni: [],
-    }
-    return { ...blank, ...summaryOf(placed, listOf(given['left']).map(textOf)), ...given, seats }
+    const summary = summaryOf(placed, listOf(given['left']).map(textOf))
+    return asJson(placement.parse(withBlanks(placement, { ...summary, ...given, seats })))
   },
   timeoutMs: 10 * 60_000,
-  run: async ({ cluster: name, choice }, context) => {
+  run: async ({ cluster: name, decision: { source, survey, request } }, context) => {
     const listed = clusterNamed(context.inventory, name)
-    // The `start` method does not move any member.
-    const cluster =
-      choice.way === 'start' || choice.way === 'none' ? { ...listed, members: {}, spares: [] } : listed
-    const { acknowledgeUnreachable: acknowledged, ...source } = inputsIn(choice)
-    const unreachable = hostsOf(cluster).filter((host) => choice.survey.unreachable.includes(host))
+    // A start does not move any member.
+    const cluster = source.kind === 'start' ? { ...listed, members: {}, spares: [] } : listed
+    const acknowledged = request.acknowledgeUnreachable
+    const unreachable = hostsOf(cluster).filter((host) => survey.unreachable.includes(host))
     const open = unreachable.filter((host) => !acknowledged.includes(host))
     if (open.length > 0) {
       throw new RefusedError(
@@ -133,16 +107,16 @@ export const recoverPlan = defineAction({
         { code: 'host-unreachable' },
       )
     }
-    const blank = choice.survey.hosts.flatMap(({ host, unconfigured }) => (unconfigured ? host : []))
+    const blank = survey.hosts.flatMap(({ host, unconfigured }) => (unconfigured ? host : []))
     const { seats, left } = placeMembers(cluster, unreachable, blank)
     const read = new Set(seats.flatMap(({ host, model }) => [host, model]))
     await Promise.all([...read].map((host) => refuseStaticPod(context.host(host), layoutOn(cluster, host))))
     await refuseLogElsewhere(context, cluster, [...read])
     const hasModel = seats.some(({ model }) => !blank.includes(model))
-    const { answer, newPrograms, snapshot, saved } = await canRestore(context, cluster, {
+    const { answer, newPrograms, saved } = await canRestore(context, cluster, {
       seats,
       hasModel,
-      ...source,
+      ...filesOf(source),
     })
     if (answer.is !== 'yes')
       throw new RefusedError(`${name} cannot be restored in its current state. ${answer.why}`, {
@@ -156,19 +130,15 @@ export const recoverPlan = defineAction({
       ...summaryOf(seats, left),
       newPrograms,
       saved: saved ?? noSavedSettings,
-      snapshotUnknown: snapshot ? unknownAbout(snapshot) : [],
-      backups: manifestViews(snapshot?.backup).map((view) => ({ ...view, state: 'unread' as const })),
-      snapshotPlain: snapshot?.packings.length === 0 && !snapshot.isBare,
       hosts: seats.map(({ host }) => host),
       endpointsBefore: endpointsOn(listed, Object.values(listed.members)),
       endpoints: endpointsOn(
         listed,
         seats.length > 0 ? seats.map(({ host }) => host) : Object.values(listed.members),
       ),
-      hasPatroni: (listed.after.patroni ?? []).length > 0,
       patroni: await findKnownServers(
         { context, cluster: listed },
-        { isServing: !choice.survey.lost, counted: choice.survey.newestBackup.leased?.patroni },
+        { isServing: !survey.lost, counted: survey.leased?.patroni },
       ),
       initialCluster: initialClusterText(Object.fromEntries(peers)),
       token: restoreToken(context),
@@ -184,19 +154,36 @@ export const recoverPlan = defineAction({
 
 const summaryOf = (seats: readonly Omit<MemberPlacement, 'from' | 'model'>[], left: string[]) => ({
   left,
-  ...placementSentences(seats, left),
+  outlook: outlookOf(seats, left),
   moves: [
     ...seats.filter(({ moved }) => moved).map(({ former, member, host }) => ({ former, member, host })),
     ...left.map((member) => ({ former: member, member, host: '' })),
   ],
 })
 
-const inputsIn = ({ way, host, path, ...choice }: RecoveryChoice) => ({
-  acknowledgeUnreachable: choice.acknowledgeUnreachable,
-  snapshotHost: host,
-  snapshotPath: way === 'snapshot' ? path : '',
-  survivor: way === 'survivor' ? host : '',
-})
+/** Describes where the restored members will run. */
+function outlookOf(
+  seats: readonly Pick<MemberPlacement, 'member' | 'host'>[],
+  left: readonly string[],
+): string {
+  const members = seats.map(({ member, host }) => `${member} on ${host}`).join(', ')
+  const margin = Math.max(0, seats.length - quorumOf(seats.length))
+  const meaning =
+    margin === 0 ? 'the cluster loses quorum again if any member fails' : 'that many members can fail'
+  const others =
+    left.length === 0
+      ? ''
+      : ` No host is left for ${left.join(', ')}. Add members afterwards (etcd-add-member).`
+  return `${members}. The margin is ${margin}: ${meaning}.${others}`
+}
+
+function filesOf(source: Source) {
+  if (source.kind === 'start') return {}
+  const { host, path } = source
+  return source.kind === 'backup'
+    ? { snapshot: { host, path } }
+    : { data: { host, path, file: databaseFile(source), isOpened: source.kind === 'survivor' } }
+}
 
 type MemberPlacement = z.output<typeof placement>['seats'][number]
 

@@ -4,20 +4,20 @@ import { clusterNamed, memberOn } from '../../../common/look-up.ts'
 import { type ActionContext, defineAction } from '../../../engine/action/action.ts'
 import { hasData, readDataDirectories } from '../../access/host/data-directories.ts'
 import { readWalSegment } from '../../access/host/wal-end.ts'
-import { etcdHost } from '../../access/host/etcd-host.ts'
+import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { askStatus } from '../../backup/snapshots/member-status.ts'
-import { recoveryChoice, surveyed } from './choice.ts'
+import { asJson } from '../../../common/as-json.ts'
+import { blankOf } from '../../../common/blank.ts'
+import { type Decision, decision, isNamed } from '../decision/decision.ts'
+import { oldHostsOf } from '../decision/restore-inputs.ts'
+import { isInPlace } from '../survey/copy.ts'
 import { withinTime } from '../../../common/within-time.ts'
 import { type BackupLocation, backupLocations } from '../../backup/snapshots/destinations.ts'
 import { findBackups, knownDefect } from '../../backup/snapshots/store.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  hosts: z.array(z.string()).describe('The hosts that recover.survey reached'),
-  clusterId: z.string().describe('The ID of the cluster, from recover.survey'),
-  knownIndex: z.int().min(0).describe('The highest known Raft log index, from recover.survey'),
-  logs: surveyed.shape.hosts.default([]).describe('The hosts in that survey, with the ends of their logs'),
-  choice: recoveryChoice.optional().describe('The output of recover.choose'),
+  decision: decision.describe('The output of recover.revise'),
 })
 
 export const recoverRecheck = defineAction({
@@ -34,16 +34,26 @@ export const recoverRecheck = defineAction({
     withData: z.array(z.string()).describe('The hosts that currently have data from any cluster'),
     unknown: z.array(z.string()).describe('Reasons why a host or a log could not be read'),
   }),
-  example: { cluster: 'demo', hosts: ['host-1'], clusterId: 'c1a5', knownIndex: 150 },
-  run: async (asked, context) => {
+  example: { cluster: 'demo', decision: asJson(blankOf(decision)) },
+  run: async ({ cluster, decision: asked }, context) => {
+    const hosts = oldHostsOf(asked)
+    const isDown = asked.situation === 'down'
     const [newer, looks] = await Promise.all([
-      findNewerBackup(context, asked),
-      Promise.all(asked.hosts.map((host) => attempt(() => lookAt(context, asked, host)))),
+      findNewerBackup(context, cluster, asked),
+      Promise.all(
+        (isDown ? hosts : []).map((host) =>
+          attempt(() => lookAt(etcdHost({ cluster, host }, context), asked)),
+        ),
+      ),
     ])
     return {
       problems: looks.flatMap((look) => ('value' in look ? (look.value.sign ?? []) : [])).concat(newer),
       hasNewerBackup: newer.length > 0,
-      withData: looks.flatMap((look) => ('value' in look && look.value.hasData ? look.value.host : [])),
+      // A member that was failing to start beside a serving cluster may have created its directory since.
+      withData:
+        asked.situation === 'replace'
+          ? hosts
+          : looks.flatMap((look) => ('value' in look && look.value.hasData ? look.value.host : [])),
       unknown: looks.flatMap((look) => ('why' in look ? look.why : [])),
     }
   },
@@ -53,9 +63,9 @@ export const recoverRecheck = defineAction({
 const [patienceMs, leastWaitMs] = [3000, 10_000]
 
 /** Looks in the destinations that the survey could not read, unless an operator has chosen the backup. */
-async function findNewerBackup(context: ActionContext, { cluster: name, choice }: z.output<typeof input>) {
-  if (choice?.way !== 'snapshot' || choice.named || choice.planned) return []
-  const { unlisted = [], backupVerdict, newestBackup, rejected } = choice.survey
+async function findNewerBackup(context: ActionContext, name: string, { source, request, survey }: Decision) {
+  if (source.kind !== 'backup' || isNamed(request)) return []
+  const { unlisted, backupVerdict, rejected } = survey
   if (rejected.length === 0 && Date.now() - Date.parse(backupVerdict?.at ?? '') < leastWaitMs) return []
   const places = backupLocations(clusterNamed(context.inventory, name), context).filter(({ host }) =>
     unlisted.includes(host),
@@ -74,8 +84,8 @@ async function findNewerBackup(context: ActionContext, { cluster: name, choice }
     .filter(
       (one) =>
         knownDefect(one) === '' &&
-        one.manifest.clusterId === newestBackup.clusterId &&
-        one.manifest.revision > choice.revision,
+        one.manifest.clusterId === source.clusterId &&
+        one.manifest.revision > (source.revision ?? 0),
     )
     .slice(0, 1)
     .map(
@@ -85,25 +95,27 @@ async function findNewerBackup(context: ActionContext, { cluster: name, choice }
 }
 
 async function lookAt(
-  context: ActionContext,
-  { cluster, clusterId, knownIndex, logs }: z.output<typeof input>,
-  name: string,
+  place: EtcdHost,
+  { survey: { copies, clusterId } }: Decision,
 ): Promise<{ readonly host: string; readonly hasData: boolean; readonly sign?: string }> {
-  const place = etcdHost({ cluster, host: name }, context)
-  const { cluster: listed, remote: host, layout } = place
+  const { name, cluster: listed, remote: host, layout, context } = place
   const [status, directories] = await Promise.all([askStatus(place), readDataDirectories(host, layout)])
   const seen = { host: name, hasData: hasData(directories, name).is === 'yes' }
-  // If the cluster has had several histories, `knownIndex` covers only one, and this log may have been longer already.
-  const own = logs.filter((log) => log.clusterId === clusterId)
-  const before = own.find((log) => log.host === name)
-  const known = Math.max(knownIndex, before?.index ?? 0)
-  const knownTerm = before?.term || Math.max(0, ...own.map(({ term }) => term))
+  const logs = copies.flatMap((one) =>
+    one.kind === 'survivor' && isInPlace(one) && one.clusterId === clusterId && one.log
+      ? { ...one.log, host: one.host }
+      : [],
+  )
+  const known = Math.max(0, ...logs.map(({ index }) => index))
+  const knownTerm =
+    logs.find((log) => log.host === name)?.term || Math.max(0, ...logs.map(({ term }) => term))
   const grown = { ...seen, sign: `The log on ${name} has newer entries.` }
   if (status !== undefined && status.leader !== '0' && memberOn(listed, name) !== undefined)
     return { ...seen, sign: `etcd on ${name} has a leader again.` }
   if (status?.clusterId === clusterId) return status.raftIndex > known ? grown : seen
   const { inPlace } = directories
-  if (inPlace?.identity?.clusterId !== clusterId) return seen
+  // The survey has no log of a member whose data is damaged.
+  if (inPlace?.identity?.clusterId !== clusterId || !logs.some((log) => log.host === name)) return seen
   const { commit, term } = (await readWalSegment(host, inPlace.log, context.signal)).end
   // A crash loses the latest commit index (see `committedTo`), but only an elected leader adds entries of a new term.
   return commit > known || term > (knownTerm || Infinity) ? grown : seen

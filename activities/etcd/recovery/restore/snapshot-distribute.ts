@@ -170,7 +170,7 @@ interface Distribution extends Input {
 }
 
 /** Sends the snapshot to the first host only, because the worker may have the slowest connection. */
-async function sendToFirst(
+export async function sendToFirst(
   context: ActionContext,
   cluster: Cluster,
   { host, path, to: [target = ''], file, addHash, backup, bytesPerSecond }: Distribution,

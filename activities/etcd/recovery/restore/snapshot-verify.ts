@@ -172,7 +172,7 @@ function whyForeign(where: string, cluster: Cluster, members: readonly string[])
   // A managing program may rename members.
   if (cluster.managed || members.some((member) => Object.hasOwn(cluster.members, member))) return ''
   const named = members.length === 0 ? 'no members' : members.join(', ')
-  return `${where} belongs to a different cluster: it lists ${named} and does not match any member of ${cluster.name}. If only the names have changed, set otherNames in etcd-restore-snapshot.`
+  return `${where} belongs to a different cluster: it lists ${named} and does not match any member of ${cluster.name}. To restore it anyway, set otherNames or use etcd-recover.`
 }
 
 const script = shellScript('etcd/recovery/restore/snapshot-verify.sh')

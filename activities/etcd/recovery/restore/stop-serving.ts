@@ -41,6 +41,7 @@ export const serviceStopServing = defineAction({
   effect: 'disrupt',
   needs: ['api', 'host', 'process'],
   service: 'stops',
+  needsNoMajority: true,
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster that the hosts belong to'),

@@ -3,7 +3,7 @@ import { no, unknown, yes } from '../../../common/answer.ts'
 import { clusterNamed, memberOn } from '../../../common/look-up.ts'
 import { stoppingActions } from '../../operations/data/preconditions.ts'
 import { type OnHost, type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
-import { isClosed } from '../../access/host/data-directories.ts'
+import { isClosed, readDataDirectories } from '../../access/host/data-directories.ts'
 import { externalWalDir } from '../../access/host/names.ts'
 import { findScratch } from '../../access/host/places.ts'
 import { readDiskUsage } from '../../access/host/facts.ts'
@@ -32,6 +32,26 @@ export const memberData: Precondition<OnHost> = {
   },
 }
 
+/** Any host of the cluster can have the data to try, also in a directory that was moved aside. */
+export const dataToTry: Precondition<OnHost & Readonly<Record<'directory' | 'log', string>>> = {
+  name: 'survivor-has-log',
+  requires: 'The directory contains a WAL.',
+  inputs: [...inputs, 'directory', 'log'],
+  establishedBy: ['dir.restore'],
+  check: async (asked, context) => {
+    const data = await readSurvivor(etcdHost(asked, context), asked)
+    if (data?.unreadable !== undefined) return unknown(data.unreadable)
+    return data?.identity
+      ? yes
+      : no(`${asked.directory || 'The data directory'} on ${asked.host} contains no member data.`)
+  },
+}
+
+export async function readSurvivor({ remote, layout }: EtcdHost, { directory = '', log = '' } = {}) {
+  return (await readDataDirectories(remote, directory === '' ? layout : { dataDir: directory, walDir: log }))
+    .inPlace
+}
+
 export const survivorStopped: Precondition<OnHost> = {
   name: 'survivor-stopped',
   requires:
@@ -54,19 +74,24 @@ export const roomForCopy = (purpose: 'try' | 'before-force'): Precondition<OnHos
     const host = etcdHost(asked, context)
     const path = await findScratch(host.remote, host.layout, purpose, context.run)
     if ((await askScript(host.remote, '[ -d "$1" ] || [ -d "$1.part" ]', [path])).code === 0) return yes
+    // recover.plan has measured a directory that was moved aside.
+    if (!(await readSurvivor(host))) return yes
     const { copy, snapshot } = await measureSurvivor(host)
     return hasRoom(host.remote, purpose === 'try' ? [copy, snapshot] : [copy])
   },
 })
 
 /** Returns the space needed for a copy of a member's data, and for a snapshot of its database. */
-export async function measureSurvivor({ remote: host, layout }: EtcdHost) {
+export async function measureSurvivor(
+  { remote: host, layout }: EtcdHost,
+  { path, file } = { path: layout.dataDir, file: `${layout.dataDir}/member/snap/db` },
+) {
   const { dataDir } = layout
-  const log = externalWalDir(layout)
+  const log = path === dataDir ? externalWalDir(layout) : undefined
   const [dataBytes, logBytes, databaseBytes = 0] = await Promise.all([
-    readDiskUsage(host, dataDir),
+    readDiskUsage(host, path),
     log === undefined ? 0 : readDiskUsage(host, log),
-    measureSize(host, `${dataDir}/member/snap/db`),
+    measureSize(host, file),
   ])
   const bytes = dataBytes + logBytes
   const copy: Need = { directory: dataDir, asCopy: true, bytes, what: 'a copy of the data' }

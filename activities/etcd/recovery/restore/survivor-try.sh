@@ -2,7 +2,7 @@
 # Starts a single-member cluster on a copy of a stopped member's data and takes a verified snapshot of it.
 #
 # Arguments, after those of throwaway-functions.sh:
-#   data       the data directory, which is not modified
+#   data       the data directory or a renamed `member` directory, which is not modified
 #   copy       the path for the copy, which is removed on exit
 #   name       the name of the member
 #   snapshot   the file to write
@@ -32,7 +32,8 @@ save_snapshot() {
 throwaway_begin
 make_directory "$(dirname "$snapshot")" || exit 1
 echo 'progress copying the data'
-copy_directory "$data" "$copy" "$log"
+if [ -d "$data/member" ]; then copy_directory "$data" "$copy" "$log"
+else rm -rf "$copy" && copy_directory "$data" "$copy/member" ''; fi
 echo 'progress starting a temporary etcd'
 throwaway_start "$copy" "$name" --force-new-cluster --election-timeout "$election"
 after_state=save_snapshot

@@ -5,7 +5,6 @@ import { aloneOn } from '../../../../dsl/inventory/cluster-model.ts'
 import { defineAction } from '../../../engine/action/action.ts'
 import { loginReadable } from '../../backup/snapshots/etcdctl-access.ts'
 import { lineOf, snapshotFacts } from '../../access/database/snapshot-script.ts'
-import { readDataDirectories } from '../../access/host/data-directories.ts'
 import { findPeerUrls } from '../../config/files/member-urls.ts'
 import { findScratch } from '../../access/host/places.ts'
 import { readOwner } from '../../access/managers/owner.ts'
@@ -16,8 +15,14 @@ import { othersFenced } from './fence.ts'
 import { logInPlace } from '../../config/files/logs-elsewhere.ts'
 import { programsInstalled, runbookForLoss } from './preconditions.ts'
 import { survivorSnapshot } from './received-copies.ts'
-import { memberData, roomForCopy, survivorStopped } from './survivor-preconditions.ts'
-import { runThrowaway, throwawayFacts } from '../../access/temporary/throwaway.ts'
+import {
+  dataToTry,
+  memberData,
+  readSurvivor,
+  roomForCopy,
+  survivorStopped,
+} from './survivor-preconditions.ts'
+import { LogRejected, runThrowaway, throwawayFacts } from '../../access/temporary/throwaway.ts'
 import { readAddedLog, requestsIn } from '../../access/temporary/added-log.ts'
 import { discardedAdvice, whyUnproven } from '../../access/temporary/proof.ts'
 import { originOfMember } from '../../access/temporary/scratch.ts'
@@ -51,12 +56,29 @@ const facts = {
 const shared = { subject: ['host', 'cluster'], example: { cluster: 'demo', host: 'host-1' } }
 const limitMs = 60 * 60_000
 
-export const triedSurvivor = z.strictObject({
+const opened = z.strictObject({
+  kind: z.literal('opened'),
   ...facts,
   path: z.string().describe("Path of the verified snapshot of the member's data"),
   hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
   sizeBytes: z.int().describe('Size of the snapshot'),
   sha256: z.string().describe('SHA-256 of the whole snapshot'),
+})
+
+const rejected = z.strictObject({ kind: z.literal('rejected'), why: z.string().describe("etcd's reason") })
+
+export const triedSurvivor = z.strictObject({
+  result: z
+    .discriminatedUnion('kind', [opened, rejected])
+    .describe('"rejected": etcd does not start with this log, so only the database is of use'),
+})
+
+const tryInput = input.extend({
+  directory: z
+    .string()
+    .default('')
+    .describe('A data directory that was moved aside. Default: the one in place'),
+  log: z.string().default('').describe('The WAL of that directory'),
 })
 
 export const survivorTry = defineAction({
@@ -65,22 +87,27 @@ export const survivorTry = defineAction({
   doc: "Copies a stopped member's data directory, starts a temporary etcd from the copy with --force-new-cluster, and reports what the copy contains. Takes a verified snapshot, proves that nothing was written to the copy before it, and removes the copy. Does not change the data directory.",
   effect: 'change',
   needs: ['host'],
-  input,
+  input: tryInput,
   ...shared,
   output: triedSurvivor,
   timeoutMs: limitMs,
   preconditions: [
     loginReadable,
     logInPlace,
-    memberData,
+    dataToTry,
     survivorStopped,
     programsInstalled,
     roomForCopy('try'),
   ],
   run: async (asked, context) => {
     const place = etcdHost(asked, context)
-    const tried = (await tryCopy(place, 1000)) ?? (await tryCopy(place, 10_000))
-    if (tried) return tried
+    try {
+      const tried = (await tryCopy(place, asked, 1000)) ?? (await tryCopy(place, asked, 10_000))
+      if (tried) return { result: { kind: 'opened' as const, ...tried } }
+    } catch (error) {
+      if (error instanceof LogRejected) return { result: { kind: 'rejected' as const, why: error.message } }
+      throw error
+    }
     throw new ActionError(
       `Leases expired in the copy of the data on ${asked.host} before its snapshot was taken, so the snapshot lacks their keys. The member's data is intact. Retry when the host is less busy.`,
     )
@@ -91,9 +118,9 @@ export const survivorTry = defineAction({
  * Returns undefined if a lease expired before the snapshot was taken. A longer election timeout delays etcd's start,
  * but extends every lease by as much. Source: etcd 3.4 to 3.7, `Promote` in lease/lessor.go.
  */
-export async function tryCopy(place: EtcdHost, electionMs: number) {
+export async function tryCopy(place: EtcdHost, where: Where, electionMs: number) {
   const { name: on, remote: host, layout, cluster, context } = place
-  const { name, data, log } = await stoppedMember(place)
+  const { name, data, log } = await stoppedMember(place, where)
   const copy = await findScratch(host, layout, 'try', context.run)
   const path = survivorSnapshot(host, cluster.name, context)
   const words = [data.path, copy, name, path, String(electionMs), ...log]
@@ -207,11 +234,17 @@ export const survivorForce = defineAction({
   },
 })
 
+type Where = Pick<z.output<typeof tryInput>, 'directory' | 'log'>
+
 /** Returns a member's data directory and everything that a temporary etcd needs to open it. */
-async function stoppedMember({ name: on, remote: host, layout, cluster }: EtcdHost) {
-  const { inPlace: data } = await readDataDirectories(host, layout)
-  if (!data) throw new ActionError(`${layout.dataDir} on ${on} no longer exists. Find out who removed it.`)
-  const log = layout.walDir === undefined ? [] : [data.log]
+async function stoppedMember(place: EtcdHost, where?: Where) {
+  const { name: on, layout, cluster } = place
+  const data = await readSurvivor(place, where)
+  if (!data)
+    throw new ActionError(
+      `${where?.directory || layout.dataDir} on ${on} no longer exists. Find out who removed it.`,
+    )
+  const log = layout.walDir === undefined && !where?.directory ? [] : [data.log]
   return { name: memberOn(cluster, on) ?? on, data, log }
 }
 

@@ -1,34 +1,129 @@
-import { judgeHashes, type MemberHash } from '../../access/client/compare-hashes.ts'
-import { formatHashes } from '../../quorum/status/judge-data.ts'
-import { ActionError } from '../../../common/failure.ts'
-import { layoutOn } from '../../access/client/look-up.ts'
-import { hashDatabase } from '../../access/database/read-database.ts'
-import type { HostView } from './survey-view.ts'
-import type { ClusterScope } from '../../access/host/etcd-host.ts'
+import type { WalSegment } from '../../access/host/wal-end.ts'
+import { compareLogs, latestKeys } from '../../backup/history/compare-logs.ts'
+import { type ClusterHistory, lostCopies, type PlacedCopy } from '../../backup/history/copy.ts'
+import { exceeds, hasOwnWrites } from '../../backup/history/place.ts'
+import type { BackupManifest } from '../../backup/snapshots/manifest.ts'
+import { type Copy, isInPlace, placeOf, type Verdict } from './copy.ts'
 
-/**
- * Compares the hashes of all readable databases at the latest revision they have in common. `differ` is a sentence that
- * lists the differing members, or "". `unknown` has the reasons why the databases could not be compared.
- */
-export async function compareCopies({ context, cluster }: ClusterScope, hosts: readonly HostView[]) {
-  const readable = hosts.filter(({ readable: can, member }) => can && member !== '')
-  if (readable.length < 2) return { differ: '', unknown: [] }
-  const revision = Math.min(...readable.map((view) => view.revision))
-  try {
-    const hashes = await Promise.all(
-      readable.map(async ({ host, member, path, etcdVersion }): Promise<MemberHash> => {
-        const stopped = { host: context.host(host), layout: layoutOn(cluster, host), path }
-        return { ...(await hashDatabase(stopped, revision)), member, version: etcdVersion }
-      }),
-    )
-    const verdict = judgeHashes(revision, hashes)
-    if (verdict.outcome === 'unknown') return { differ: '', unknown: [`${notCompared}: ${verdict.why}.`] }
-    const differ = `The remaining members have different data: ${formatHashes(verdict)}.`
-    return { differ: verdict.outcome === 'different' ? differ : '', unknown: [] }
-  } catch (error) {
-    if (!(error instanceof ActionError)) throw error
-    return { differ: '', unknown: [`${notCompared}: ${error.message}`] }
-  }
+/** Works out which copies have the writes of which others. */
+
+/** A copy with the evidence that must not become an output. */
+export interface Examined<Kind extends Copy = Copy> {
+  readonly copy: Kind
+  readonly segment?: WalSegment | undefined
+  readonly manifest?: BackupManifest | undefined
+  /** For a backup: how often its cluster has gone back since. */
+  readonly reversals?: number
+  /** The timelines that led to it, with the last revision of each. */
+  readonly ancestry?: ReadonlyMap<string, number> | undefined
 }
 
-const notCompared = 'Could not compare the data of the remaining members'
+/** The result of comparing the hashes of two copies at the revision of the second. */
+export interface HashEvidence {
+  readonly places: readonly [string, string]
+  readonly isSame: boolean
+}
+
+/**
+ * Where a copy stands, according to the diagnosis: in the history of the served data, `apart` from it, possibly in
+ * `either`, or `alone`, so that only a hash can link it to another.
+ */
+export type Side = 'served' | 'apart' | 'either' | 'alone'
+
+/** A restore drops the entries that a log does not mark as committed. See `survivor.try`. */
+const committedPart = ({ entries, end }: WalSegment): WalSegment => ({
+  entries: entries.filter(({ index }) => index <= end.commit),
+  end: { ...end, index: end.commit },
+})
+
+/** Returns what only `other` has, or undefined if the logs do not tell. */
+function logBeyond(one: Examined, other: Examined) {
+  if (!one.segment || !other.segment || one.copy.clusterId !== other.copy.clusterId) return undefined
+  return compareLogs(other.segment, committedPart(one.segment))
+}
+
+export function compareByLog(one: Examined, other: Examined): Verdict | undefined {
+  const beyond = logBeyond(one, other)
+  return beyond && (beyond.mayHaveWrites ? 'lacks' : 'contains')
+}
+
+export const placedIn = ({ copies }: ClusterHistory, copy: Copy): PlacedCopy | undefined =>
+  copies.find(({ kind, host, path }) =>
+    isInPlace(copy) ? kind === 'member' && host === copy.host : kind !== 'member' && path === copy.path,
+  )
+
+export function sideOf(one: Examined, all: readonly Examined[], history: ClusterHistory): Side {
+  const { copy, reversals = 0 } = one
+  const served = all.find((each) => isInPlace(each.copy) && each.copy.host === history.served.host)
+  const placed = placedIn(history, copy)
+  if (one === served) return 'served'
+  if (placed?.lost || (placed && hasOwnWrites(placed) && placed.place !== 'ahead')) return 'apart'
+  if (copy.kind === 'backup') {
+    if (reversals > 0 || copy.isOfStop) return 'alone'
+    return served && !exceeds(copy.revision, served.copy.revision) ? 'served' : 'either'
+  }
+  if (!served) return 'either'
+  if (copy.clusterId !== undefined && copy.clusterId !== served.copy.clusterId) return 'apart'
+  const verdicts = [compareByLog(served, one), compareByLog(one, served)]
+  if (verdicts.includes('contains')) return 'served'
+  if (verdicts.every((verdict) => verdict === 'lacks')) return 'apart'
+  return placed && lostCopies(history).length > 0 ? 'either' : 'served'
+}
+
+/** A cluster at revision 1 has never been written to. */
+const hasNoWrites = ({ copy, segment }: Examined): boolean =>
+  copy.revision !== undefined && copy.revision <= 1 && latestKeys(segment?.entries ?? []).length === 0
+
+interface Sided extends Examined {
+  readonly side: Side
+  readonly isUnproven: boolean
+}
+
+function compare(one: Sided, other: Sided, hashes: readonly HashEvidence[]): Verdict | undefined {
+  if (hasNoWrites(other)) return 'contains'
+  const [mine, theirs] = [one.copy, other.copy]
+  const hashed = (a: Copy, b: Copy) =>
+    hashes.find(({ places }) => places[0] === placeOf(a) && places[1] === placeOf(b))?.isSame
+  if (hashed(mine, theirs) === false || hashed(theirs, mine) === false) return 'lacks'
+  const byLog = compareByLog(one, other)
+  if (byLog) return byLog
+  if (mine.clusterId && theirs.clusterId && mine.clusterId !== theirs.clusterId) {
+    const isAncestor = !exceeds(theirs.revision ?? Infinity, one.ancestry?.get(theirs.timeline ?? '') ?? -1)
+    const isWhole = theirs.kind !== 'backup' || !theirs.point?.changesPath
+    return isAncestor || (isWhole && hashed(mine, theirs)) ? 'contains' : undefined
+  }
+  if (hashed(mine, theirs) ?? hashed(theirs, mine)) return 'related'
+  if (mine.kind === 'backup' && theirs.kind === 'backup')
+    return one.reversals === other.reversals && !mine.isOfStop && !theirs.isOfStop ? 'related' : undefined
+  const sides = [one.side, other.side]
+  if (sides.includes('alone')) return undefined
+  if (sides.includes('either') || one.side === other.side) return 'related'
+  return one.side === 'served' && !other.isUnproven ? 'lacks' : undefined
+}
+
+/** Returns the copies with their verdicts on each other. Those that have diverged get the keys of their own writes. */
+export function compareCopies(
+  examined: readonly Examined[],
+  history: ClusterHistory,
+  hashes: readonly HashEvidence[] = [],
+): Copy[] {
+  const all = examined.map((one): Sided => ({
+    ...one,
+    side: sideOf(one, examined, history),
+    isUnproven: placedIn(history, one.copy)?.isUnproven === true,
+  }))
+  return all.map((one) => {
+    const others = all.filter((other) => other !== one)
+    const verdicts = others.map((other) => [placeOf(other.copy), compare(one, other, hashes)] as const)
+    const versus = Object.fromEntries(
+      verdicts.flatMap(([place, verdict]) => (verdict ? [[place, verdict]] : [])),
+    )
+    const [own] = others
+      .flatMap((other) => logBeyond(other, one) ?? [])
+      .filter(({ conflicts }) => conflicts)
+      .toSorted((a, b) => a.writes - b.writes)
+    const isInDoubt = all.some(({ side }) => side === 'apart')
+    const keys = own ? [...own.keys] : latestKeys(isInDoubt ? (one.segment?.entries ?? []) : [])
+    return { ...one.copy, versus, latestKeys: keys, ...(own && { ownWrites: own.writes }) }
+  })
+}

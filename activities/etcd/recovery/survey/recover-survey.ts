@@ -1,125 +1,177 @@
 import { z } from 'zod'
-import { defineAction } from '../../../engine/action/action.ts'
-import { describeBackups, forOutput, newestUsable } from '../../backup/snapshots/view.ts'
-import { findLatestPoint } from '../../backup/continuous/point.ts'
+import { membersIn } from '../../../../dsl/inventory/member-status.ts'
+import { asJson } from '../../../common/as-json.ts'
+import { withBlanks } from '../../../common/blank.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
-import { compareCopies } from './compare-copies.ts'
-import { askingEachHostOnce, observe } from '../../diagnosis/observe/observe.ts'
-import { hostViewOf } from './host-view.ts'
-import { readRepository, type Repository } from '../../backup/snapshots/repository.ts'
-import { withOpenedCensuses } from '../../backup/snapshots/sealed-census.ts'
-import { clusterOfMembers } from '../../diagnosis/rules/recovery.ts'
-import { dependsOnChanges, reportRecovery } from './recovery-report.ts'
-import { completeSurvey, survey } from './survey-view.ts'
-import type { Backup } from '../../backup/snapshots/store.ts'
-import { lineageIn } from '../../backup/history/expected.ts'
-import { withHistory } from '../../diagnosis/observe/history.ts'
-import { historyToRecover } from './lost-history.ts'
+import { defineAction } from '../../../engine/action/action.ts'
+import { kubernetesInspect } from '../../../kubernetes/inspect.ts'
+import { controlPlane, manageablePlanes } from '../../../kubernetes/judge.ts'
+import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { lostCopies } from '../../backup/history/copy.ts'
-import { ActionError, attempt } from '../../../common/failure.ts'
-import { withinTime } from '../../../common/within-time.ts'
+import { readRepository, withLineage } from '../../backup/snapshots/repository.ts'
+import { withOpenedCensuses } from '../../backup/snapshots/sealed-census.ts'
+import { newestUsable } from '../../backup/snapshots/view.ts'
 import { assessBackups } from '../../backup/verdict/assess.ts'
+import { withHistory } from '../../diagnosis/observe/history.ts'
+import { setAsideByRestore } from '../../diagnosis/observe/moves.ts'
+import { askingEachHostOnce, observe } from '../../diagnosis/observe/observe.ts'
+import { clusterOfMembers, hostsThat, mostCommon } from '../../diagnosis/rules/recovery.ts'
+import { diagnosisOf } from './diagnosis.ts'
+import { findCopies } from './find-copies.ts'
+import { hostViewOf } from './host-view.ts'
+import { identifyCluster } from './standing.ts'
+import { type RecoverySurvey, survey } from './survey-view.ts'
 
-const mostBytes = 16 * 2 ** 20
+const largeBytes = 16 * 2 ** 20
+
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  verify: z
+    .int()
+    .min(0)
+    .default(1)
+    .describe('Number of backups of each history to verify by reading them in full'),
+  defer: z
+    .enum(['nothing', 'backups', 'all'])
+    .default('nothing')
+    .describe(
+      'Which files of over 16 MiB are left for a later survey. "all" includes the databases of stopped members',
+    ),
+  compare: z
+    .boolean()
+    .default(false)
+    .describe('Compare the data of stopped members; this reads each database a second time'),
+  host: z.string().default('').describe('The host of a copy that an operator has named'),
+  path: z.string().default('').describe('The path of that copy, if it is a snapshot'),
+  directory: z.string().default('').describe('Its path, if it is a data directory that was moved aside'),
+})
 
 export const recoverSurvey = defineAction({
   name: 'recover.survey',
-  title: 'assess damage',
-  doc: 'Assesses a cluster that has lost quorum: the state, data and log of each host, and all backups. Compares two recovery methods: forming a new cluster from the most up-to-date data directory, and restoring the latest valid backup. Reports what each method would lose and recommends one. Changes nothing.',
+  title: 'find the copies of the data',
+  doc: "Gathers the evidence for a recovery: the state of each host, every readable copy of the cluster's data, which copies have the writes of which others, and the Kubernetes control plane. Changes nothing.",
   effect: 'read',
   needs: ['api', 'host'],
   recovery: 'survey',
+  names: { host: 'location' },
   subject: ['cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    verify: z.int().min(0).default(1).describe('Number of recent backups to verify by reading them in full'),
-    defer: z
-      .enum(['nothing', 'backups', 'all'])
-      .default('nothing')
-      .describe(
-        'Which files of over 16 MiB are left for a later survey. "all" includes the databases of stopped members',
-      ),
-    compare: z
-      .boolean()
-      .default(false)
-      .describe('Compare the data of stopped members; this reads each database a second time'),
-  }),
+  input,
   output: survey,
-  // Runbook tests can omit these outputs.
-  complete: completeSurvey,
+  complete: (given) =>
+    asJson(survey.parse(withBlanks(survey, { verdict: given['lost'] ? 'yes' : 'no', ...given }))),
   example: { cluster: 'demo' },
   timeoutMs: 30 * 60_000,
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
-  run: async ({ cluster: name, verify, compare, defer }, given) => {
-    const cluster = clusterNamed(given.inventory, name)
-    const context = askingEachHostOnce(given)
-    const observing = observe(context, cluster, {
-      hash: false,
-      details: false,
-      ...(defer === 'all' && { mostBytes }),
-    })
-    const clusterId = observing.then((seen) => clusterOfMembers(seen.hosts))
-    const [observed, listed] = await Promise.all([
-      observing,
-      readRepository(context, cluster, clusterId).then((found) => withOpenedCensuses(cluster, found)),
-    ])
-    const isServing = observed.quorum.lost === 'no' && !observed.etcd.split
-    let seen = await withHistory({ context, cluster }, observed, listed, verify > 0 && !isServing)
-    // Members with different histories can follow one leader. Only their hashes tell them apart.
-    if (isServing && (verify > 0 || lostCopies(seen.history).length > 0)) {
-      const hashed = await observe(context, cluster, { hash: true, details: false })
-      seen = await withHistory({ context, cluster }, hashed, listed, true)
+  run: async (asked, given) => {
+    const scope = {
+      cluster: clusterNamed(given.inventory, asked.cluster),
+      context: askingEachHostOnce(given),
     }
-    const lost = historyToRecover(seen)
-    const found = lost ? preferring(listed, lost) : listed
-    const hosts = seen.hosts.map(hostViewOf)
-    const [{ found: checked, backups, newest, unknown, unreadHosts }, compared] = await Promise.all([
-      describeBackups(context, found, verify, defer === 'nothing' ? {} : { mostBytes }),
-      compare ? compareCopies({ context, cluster }, hosts) : { differ: '', unknown: [] },
-    ])
-    const find = (read: 'all' | 'end', signal = context.signal) =>
-      findLatestPoint({ ...context, signal }, cluster, found, newest, { read })
-    // Asking members that are down for the time would delay the recovery, and its choice does not depend on a clock.
-    const known = { isServing, now: { ms: Date.now() } }
-    const [named, { verdict }] = await Promise.all([
-      find('end'),
-      assessBackups({ context, cluster }, checked, known),
-    ])
-    const limits = { ms: defer === 'nothing' ? 60_000 : 3000, signal: context.signal }
-    const late = () => new ActionError(`The continuous backup was not verified within ${limits.ms / 1000} s.`)
-    const read =
-      named && verify > 0 && (lost || dependsOnChanges(hosts, named))
-        ? await attempt(() => withinTime(limits, (signal) => find('all', signal), late))
-        : { value: named }
-    const point = 'value' in read ? read.value : named
-    const { eras } = found.lineage
-    return reportRecovery(seen, {
-      timeline: (found.isConfirmed && eras[0]?.id) || '',
-      lineage: eras.map((era) => era.clusterId),
-      backups: forOutput(backups, newest),
-      backupVerdict: verdict,
-      savedOwner: newestUsable(checked)?.manifest.owner ?? '',
-      unreadHosts,
-      newestBackup: newest,
-      // A restore looks again for later changes if there are none, and would find the backups of the wrong history.
-      ...(point && (!lost || point.changesPath !== '') && { point }),
-      claimedRevision: named?.changesPath ? named.revision : 0,
-      differ: compared.differ,
-      unknown: [
-        ...unknown,
-        ...verdict.problems.flatMap(({ code, destination, message }) =>
-          code === 'backup-missing' || (code === 'backup-gap' && !destination) ? message : [],
-        ),
-        ...compared.unknown,
-        ...('why' in read ? [read.why] : []),
-      ],
-    })
+    const [evidence, plane] = await Promise.all([surveyEtcd(scope, asked), surveyControlPlane(scope)])
+    return { ...evidence, controlPlane: plane, isWorkerTemporary: given.isWorkerTemporary === true }
   },
 })
 
-/** Makes the history that was lost the cluster's own, and lists its backups first. */
-function preferring(found: Repository, lost: { clusterId: string; backups: readonly string[] }): Repository {
-  const rankOf = ({ path }: Backup) => Number(!lost.backups.includes(path))
-  const backups = found.backups.toSorted((a, b) => rankOf(a) - rankOf(b))
-  return { ...found, backups, lineage: lineageIn(found, lost.clusterId) }
+async function surveyControlPlane({
+  context,
+  cluster,
+}: ClusterScope): Promise<RecoverySurvey['controlPlane']> {
+  const seen = controlPlane.parse(
+    await kubernetesInspect.prepare({ cluster: cluster.name, etcd: true }).run(context),
+  )
+  const { stopped, unreachable, obstacles } = seen
+  const exists = seen.planes.length + obstacles.length + cluster.after.kubeApiserver.length > 0
+  const planes = manageablePlanes(seen)
+  return {
+    planes,
+    stopped,
+    obstacles,
+    kubelets: exists ? seen.kubelets : [],
+    unreachable: exists ? unreachable : [],
+  }
+}
+
+async function observeAll(scope: ClusterScope, { verify, defer }: z.output<typeof input>) {
+  const { context, cluster } = scope
+  const observing = observe(context, cluster, {
+    hash: false,
+    details: false,
+    ...(defer === 'all' && { mostBytes: largeBytes }),
+  })
+  const clusterId = observing.then((seen) => clusterOfMembers(seen.hosts))
+  const [observed, listed] = await Promise.all([
+    observing,
+    readRepository(context, cluster, clusterId).then((found) => withOpenedCensuses(cluster, found)),
+  ])
+  const isServing = observed.quorum.lost === 'no' && !observed.etcd.split
+  const seen = await withHistory(scope, observed, listed, verify > 0 && !isServing)
+  if (!isServing || (verify === 0 && lostCopies(seen.history).length === 0))
+    return { seen, listed, isServing }
+  // Members with different histories can follow one leader. Only their hashes tell them apart.
+  const hashed = await observe(context, cluster, { hash: true, details: false })
+  return { seen: await withHistory(scope, hashed, listed, true), listed, isServing }
+}
+
+async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
+  const { verify, defer, compare, host, path, directory } = asked
+  const { seen, listed, isServing } = await observeAll(scope, asked)
+  const ofData = identifyCluster(seen, listed)
+  const found = withLineage(scope, listed, ofData)
+  const { eras, isGuess } = found.lineage
+  const clusterId = ofData || (isGuess ? '' : (eras[0]?.clusterId ?? ''))
+  const { copies, named, checked, rejected, claimedRevision, ...failed } = await findCopies(
+    scope,
+    { seen, found, clusterId },
+    {
+      named: { host, path, directory },
+      verify,
+      mostBytes: defer === 'nothing' ? Infinity : largeBytes,
+      readsAside: !isServing || directory !== '' || lostCopies(seen.history).length > 0,
+      comparesMembers: compare,
+    },
+  )
+  // Asking members that are down for the time would delay the recovery, and its choice does not depend on a clock.
+  const { verdict } = await assessBackups(scope, checked, { isServing, now: { ms: Date.now() } })
+  const newest = newestUsable(checked)?.manifest
+  const own = found.backups.filter(({ manifest }) => manifest.clusterId === clusterId)
+  const isUnverified = copies.some(
+    (one) => one.kind === 'backup' && one.evidence === 'claimed' && !one.isOfStop && one !== named,
+  )
+  return {
+    lost: seen.quorum.recoverable,
+    verdict: seen.quorum.lost,
+    why: seen.quorum.why,
+    diagnosis: diagnosisOf(seen),
+    voters: seen.quorum.voters,
+    members: [...(membersIn(seen.etcd) ?? [])],
+    hosts: seen.hosts.map(hostViewOf),
+    unreachable: seen.hosts.filter(({ reachable }) => !reachable).map((one) => one.host),
+    startable: hostsThat(seen, 'startable').map((one) => one.host),
+    setAside: seen.quorum.lost === 'no' ? [] : setAsideByRestore(seen.hosts),
+    owner: mostCommon(seen.hosts.map(({ owner }) => owner)) || (newest?.owner ?? ''),
+    clusterId,
+    timeline: (found.isConfirmed && eras[0]?.id) || '',
+    lineage: eras.map((era) => era.clusterId),
+    copies,
+    named,
+    hasLostWrites: seen.etcd.split || lostCopies(seen.history).length > 0,
+    partial: isUnverified || seen.hosts.some(({ isDeferred }) => isDeferred),
+    lastBackupAt: own
+      .map(({ manifest }) => manifest.takenAt)
+      .toSorted()
+      .at(-1),
+    leased: newest?.leased,
+    claimedRevision,
+    rejected,
+    unlisted: [...checked.silent],
+    backupVerdict: verdict,
+    historyUnknown: [...new Set([...(seen.historyUnknown ?? []), ...failed.historyUnknown])],
+    unknown: [
+      ...checked.unknown,
+      ...verdict.problems.flatMap(({ code, destination, message }) =>
+        code === 'backup-missing' || (code === 'backup-gap' && !destination) ? message : [],
+      ),
+      ...failed.unknown,
+    ],
+  }
 }

@@ -4,23 +4,28 @@ import { revivedLeases } from '../../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../../common/consequence-schema.ts'
 import type { LeaseCensus } from '../../applications/leases/census.ts'
 import { patroniName } from '../../applications/patroni/state.ts'
-import { type RecoveryFigures, type RecoveryQuestion, chosenBackup } from './figures.ts'
+import { noneReplaced } from '../restore/replace-leases.ts'
+import type { Restoring } from './decision.ts'
+import { mayLoseWrites } from './restore-inputs.ts'
+import type { Revised } from './revise.ts'
 
 const onHold =
   'its leader lock is taken over, and its configuration, system identifier, member and sync keys are deleted. A primary that is still running keeps its role if its REST API answers. Otherwise the server that has all rows gets the lock, or nobody if that cannot be determined. That server writes its own configuration back, so the site keeps its current role and its permanent slots.'
 
 /** Lists a restore's effects on locks. Until the data has been read, the figures are those of the latest backup. */
-export function consequencesForLeases(
-  { choice, plan, replaced, sent }: RecoveryQuestion,
-  { mayLoseWrites, replacesLeases }: RecoveryFigures,
-): FoundConsequence[] {
-  const isRead = replaced.beganAt !== ''
+export function consequencesForLeases(decision: Restoring<Revised>): FoundConsequence[] {
+  const { source, survey, request, progress } = decision
+  const { plan, replaced = noneReplaced } = progress
+  const isRead = progress.replaced !== undefined
+  const replacesLeases = mayLoseWrites(decision) && !request.keepLeases
   const census = isRead
     ? replaced.census
-    : ((sent ? sent.backups[0] : chosenBackup(choice, plan))?.leased ?? choice.survey.newestBackup.leased)
+    : source.kind === 'backup' && source.takenAt
+      ? source.leased
+      : survey.leased
   const known = replacesLeases && !isRead ? plan.patroni.filter(({ prefix }) => prefix).map(patroniName) : []
   const patroni = listed([...new Set([...(census?.patroni ?? []), ...known])], 5)
-  if (!mayLoseWrites)
+  if (!mayLoseWrites(decision))
     return consequence(
       'note',
       'leases-kept',
@@ -66,7 +71,7 @@ export function consequencesForLeases(
       'Patroni waits for a safe primary.',
     ),
     ...consequence(
-      'effect',
+      census?.keys && isOfKubernetes(census) ? 'note' : 'effect',
       'leases-end',
       `${counted} Restored leases cannot be renewed. Their keys are deleted once their TTL has passed since the cluster was found to be down, and clients must then acquire their locks again.`,
       isRead
@@ -80,6 +85,14 @@ export function consequencesForLeases(
     ),
   ]
 }
+
+/** Kubernetes leases its Events and the addresses of its API servers. Nobody misses those. */
+const isOfKubernetes = ({ keys, prefixes }: LeaseCensus): boolean =>
+  prefixes.reduce(
+    (sum, one) =>
+      sum + (/^"?\/registry\/(events|masterleases|peerserverleases)\//.test(one.prefix) ? one.keys : 0),
+    0,
+  ) === keys
 
 function keysText({ keys, prefixes }: LeaseCensus): string {
   const others = keys - prefixes.reduce((sum, one) => sum + one.keys, 0)

@@ -1,0 +1,94 @@
+import { attempt } from '../../../common/failure.ts'
+import { judgeHashes, type MemberHash } from '../../access/client/compare-hashes.ts'
+import { hashDatabase } from '../../access/database/read-database.ts'
+import { type ClusterScope, etcdHost } from '../../access/host/etcd-host.ts'
+import { endpointOn } from '../../backup/history/served.ts'
+import type { ObservedHost } from '../../diagnosis/observe/observation.ts'
+import { compareByLog, type Examined, type HashEvidence } from './compare-copies.ts'
+import { type DataCopy, isInPlace, placeOf } from './copy.ts'
+
+/** Each hash reads a whole database. */
+const mostPairs = 8
+
+interface Wanted {
+  /** Compare the copies that have no logs in common, because there may be several histories. */
+  readonly isInDoubt: boolean
+  readonly isDown: boolean
+  /** Compare the stopped members too, whose logs do not show a corrupted database. */
+  readonly ofMembers: boolean
+}
+
+type Pair = readonly [Examined, Examined]
+
+const revisionOf = ({ copy, manifest }: Examined): number => manifest?.revision ?? copy.revision ?? 0
+
+function pairsToHash(all: readonly Examined[], { isInDoubt, isDown, ofMembers }: Wanted): readonly Pair[] {
+  const sorted = all.filter((one) => revisionOf(one) > 1).toSorted((a, b) => revisionOf(b) - revisionOf(a))
+  const isStopped = ({ copy }: Examined) => isInPlace(copy) && !copy.isRunning
+  // A member that runs without a leader hashes its keys without a copy, and has no clients to delay.
+  const isIdle = ({ copy }: Examined) => isInPlace(copy) && copy.isRunning && isDown
+  const isLoose = ({ copy, reversals }: Examined) =>
+    copy.kind === 'database' || (copy.kind === 'backup' && (copy.isOfStop || Boolean(reversals)))
+  return sorted
+    .flatMap((one, at) =>
+      sorted
+        .filter((other, its) => its > at || (other.manifest && revisionOf(other) === revisionOf(one)))
+        .map((other): Pair => [one, other]),
+    )
+    .filter(([one, other]) => {
+      // The diagnosis has compared the served data with the backups.
+      if (one.copy.kind === 'backup' || one.copy.standing === 'served') return false
+      if (compareByLog(one, other) === undefined)
+        return isInDoubt || isLoose(one) || isLoose(other) || (isIdle(one) && other.manifest !== undefined)
+      return ofMembers && isStopped(one) && isStopped(other) && compareByLog(one, other) === 'contains'
+    })
+    .toSorted(([, a], [, b]) => Number(!a.manifest) - Number(!b.manifest))
+    .slice(0, mostPairs)
+}
+
+/** Compares copies by the hashes of their keys. That is impossible across a compaction, or with etcdutl before 3.6. */
+export async function compareHashes(
+  { context, cluster }: ClusterScope,
+  hosts: readonly ObservedHost[],
+  all: readonly Examined[],
+  wanted: Wanted,
+): Promise<readonly HashEvidence[]> {
+  const read = new Map<string, Promise<MemberHash>>()
+  const hashData = async (copy: DataCopy, revision: number): Promise<MemberHash> => {
+    const target = etcdHost({ cluster, host: copy.host }, context)
+    const { status, version = '' } = hosts.find(({ host }) => host === copy.host) ?? {}
+    const hash =
+      copy.isRunning && status
+        ? await endpointOn(target).hash(revision, { signal: context.signal, dbSizeBytes: status.dbSizeBytes })
+        : await hashDatabase({ host: target.remote, layout: target.layout, path: copy.path }, revision)
+    return { ...hash, member: placeOf(copy), version: (copy.isRunning && status?.version) || version }
+  }
+  const hashAt = async ({ copy, manifest }: Examined, revision: number): Promise<MemberHash | undefined> => {
+    if (copy.kind === 'backup') {
+      if (!manifest?.kvHash) return undefined
+      const { kvHash, compactRevision, version } = manifest
+      return {
+        hash: Number.parseInt(kvHash, 16),
+        hashRevision: 0,
+        compactRevision,
+        version,
+        member: 'backup',
+      }
+    }
+    const key = `${placeOf(copy)} ${revision}`
+    const hash = read.get(key) ?? hashData(copy, revision)
+    read.set(key, hash)
+    const found = await attempt(() => hash)
+    return 'value' in found ? found.value : undefined
+  }
+  const compare = async ([one, other]: Pair): Promise<readonly HashEvidence[]> => {
+    const revision = revisionOf(other)
+    const [mine, theirs] = await Promise.all([hashAt(one, revision), hashAt(other, revision)])
+    // A store hashes differently at its compaction revision. See `hashAt` in the client.
+    if (!mine || !theirs || revision <= theirs.compactRevision) return []
+    const { outcome } = judgeHashes(revision, [mine, theirs])
+    if (outcome !== 'same' && outcome !== 'different') return []
+    return [{ places: [placeOf(one.copy), placeOf(other.copy)], isSame: outcome === 'same' }]
+  }
+  return (await Promise.all(pairsToHash(all, wanted).map(compare))).flat()
+}

@@ -1,0 +1,42 @@
+# yaml-language-server: $schema=../../docs/runbook.schema.json
+part: 1
+name: etcd.start-cluster
+internal: true
+description: Asks for approval, and starts the members with the data that they have.
+inputs:
+  cluster: { type: cluster }
+  decision: { type: output, of: recover.revise }
+  stable: { type: duration }
+with:
+  host: ${{ host }}
+steps:
+  - end: etcd is serving already
+    if: inputs.decision.situation == "serving"
+  - call: etcd.ask-recovery
+    with: { decision: '${{ inputs.decision }}' }
+  - call: etcd.fence-empty
+    with: { decision: '${{ inputs.decision }}' }
+  - name: move back the data that an interrupted restore set aside
+    forEach: inputs.decision.source.putBack
+    as: old
+    steps:
+      - uses: dir.restore
+        with: { host: '${{ old.host }}', path: '${{ old.path }}' }
+  - forEach: inputs.decision.source.hosts
+    as: host
+    maxParallel: 10
+    steps:
+      - uses: service.enable
+  - name: start etcd (if it fails, abort and run etcd-recover with way=survivor)
+    uses: service.startTogether
+    with:
+      hosts: ${{ inputs.decision.source.hosts }}
+      acknowledgeUnreachable: ${{ inputs.decision.request.acknowledgeUnreachable }}
+  - id: quorum
+    name: quorum is restored
+    gate: etcd.inspect
+    with: { hash: false }
+    until: gate.leader != "" && gate.margin >= 0
+    stable: ${{ inputs.stable }}
+    every: 500ms
+    else: The members started, but the cluster still has no quorum. Abort and run again with way=survivor.
