@@ -124,7 +124,10 @@ test('a recovery finds the loss that the inspection finds, even if the leader ha
   const others = ['h2', 'h3'].map((host) => `${at.lab.host(host).address}:${at.lab.host(host).clientPort}`)
   await etcdctl('h1', '--endpoints', others.join(), 'move-leader', id)
   expect(await urgent()).toContainEqual(expect.objectContaining({ code: 'writes-lost' }))
-  expect(await at.act('recover.survey')).toMatchObject({ verdict: 'no', recommend: 'snapshot' })
+  expect(await at.act('recover.decide', { survey: await at.act('recover.survey') })).toMatchObject({
+    situation: 'replace',
+    source: { kind: 'backup' },
+  })
 })
 
 const configOn = (host: string) => at.lab.host(host).layout.environment
@@ -176,9 +179,10 @@ test('directories that someone moved aside are named with their keys', async () 
   expect(history.copies.slice(1)).toMatchObject(
     aside.map((path) => ({ kind: 'directory', path, keys: expect.arrayContaining(['"old/4"']) })),
   )
-  expect(next.kind).toBe('person')
-  expect((await at.act('recover.survey'))['conflicts'].slice(-2)).toMatchObject(
-    aside.map((path) => ({ path })),
+  expect(next.runbook).toBe('etcd-recover')
+  const { copies } = await at.act('recover.survey')
+  expect(copies.filter((one: { aside?: object }) => one.aside)).toMatchObject(
+    aside.map((path) => ({ path, standing: 'candidate', evidence: 'read' })),
   )
 })
 

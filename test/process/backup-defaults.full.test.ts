@@ -225,9 +225,7 @@ test('with recipients, manifests name no keys, and leftover snapshots are encryp
   expect(fs.readFileSync(manifest, 'utf8')).not.toContain('secret-name')
   // An output goes into the audit log, so only a recovery, which shows the names, decrypts them.
   expect(JSON.stringify((await at.act('backup.list'))['newest'])).not.toContain('secret-name')
-  expect(JSON.stringify((await at.act('recover.survey'))['newestBackup'])).toMatch(
-    /"encrypted":true.*secret-name|secret-name.*"encrypted":true/,
-  )
+  expect(JSON.stringify((await at.act('recover.survey'))['leased'])).toContain('secret-name')
 
   run.hasEnded = true
   expect((await at.act('etcd.backup'))['missed']).toEqual([])

@@ -2,9 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { asJson } from '../../activities/common/as-json.ts'
-import { blankOf } from '../../activities/common/blank.ts'
-import { recoveryChoice } from '../../activities/etcd/recovery/restore/choice.ts'
+import { withBlanks } from '../../activities/common/blank.ts'
+import { decision } from '../../activities/etcd/recovery/decision/decision.ts'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { createEtcdClient } from '../../lab/etcd-client.ts'
 import { eventually } from '../support/until.ts'
@@ -66,8 +65,8 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
         path: '/tmp/none.db',
         initialCluster: 'etcd-1=http://x:1',
       }
-      const choice = asJson(blankOf(recoveryChoice, { cluster: 'demo', way: 'snapshot' }))
-      await expect(at.act('recover.plan', { choice })).rejects.toThrow(message)
+      const restoring = withBlanks(decision, { source: { kind: 'backup' } }) ?? null
+      await expect(at.act('recover.plan', { decision: restoring })).rejects.toThrow(message)
       await expect(at.act('etcd.restore', member, lost)).rejects.toThrow(message)
       await expect(at.act('survivor.try', { host: 'h1' })).rejects.toThrow(message)
       await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(message)
@@ -85,7 +84,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
     esac`
     writeFileSync(etcdctl, `#!/bin/sh\n${shortened}\nexec "$0.real" "$@"\n`, { mode: 0o755 })
     try {
-      const { path } = await at.act('survivor.try', { host: 'h1' })
+      const { path } = (await at.act('survivor.try', { host: 'h1' }))['result']
       await at.act('snapshot.discard', { hosts: ['h1'] })
       expect(existsSync(path)).toBe(true)
       await at.act('snapshot.discard', { hosts: ['h1'], survivor: true })
@@ -96,7 +95,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
   })
 
   test('the last member is tested on a copy, forced, and started as a cluster of one', async () => {
-    const tried = await at.act('survivor.try', { host: 'h1' })
+    const { result: tried } = await at.act('survivor.try', { host: 'h1' })
     expect(tried).toMatchObject({ keys: 50 })
     await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(
       /is not fenced.*h2.*Move that directory aside/,

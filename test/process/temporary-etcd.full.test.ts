@@ -164,7 +164,7 @@ describe.each<[EtcdMinor, boolean]>(
     const attempt = () => at.act('survivor.try', { host: 'h1' }, { step: 'try' })
     dials = 0
     await expect(during(plant('put planted 1'), attempt)).rejects.toThrow('did not make (put)')
-    expect(await during(expectClosed, attempt)).toMatchObject({ revision, keys: 2 })
+    expect(await during(expectClosed, attempt)).toMatchObject({ result: { revision, keys: 2 } })
     expect(dials).toBe(0)
   })
 
@@ -173,7 +173,7 @@ describe.each<[EtcdMinor, boolean]>(
       const lease = succeed([...access, 'lease', 'list']).split('\n')[1]
       plant(`lease revoke ${lease}`)(access)
     }
-    const tried = await during(revoke, () => at.act('survivor.try', { host: 'h1' }))
+    const { result: tried } = await during(revoke, () => at.act('survivor.try', { host: 'h1' }))
     expect(tried).toMatchObject({ revision, keys: 2 })
   })
 

@@ -19,6 +19,7 @@ import type { BackupVerdict } from '../../views/backup-verdict.ts'
 import { inCampaign, seed } from '../support/breadth.ts'
 import { restored, startFollower } from '../support/changes.ts'
 import { allKeysOf, otherClient } from '../support/keys.ts'
+import type { Copy } from '../../activities/etcd/recovery/survey/copy.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { setBackup } from '../support/object-store.ts'
 import { until } from '../support/until.ts'
@@ -72,6 +73,9 @@ const filesIn = (vault: string) =>
     )
     .toSorted()
 
+const bestBackupIn = ({ copies }: Record<string, Copy[]>) =>
+  basename(copies?.find(({ kind }) => kind === 'backup')?.path ?? '')
+
 test('damage is remembered until the file is repaired or a newer backup exists', async () => {
   useNewDestinations(false)
   expect(inShort(await verdictNow())).toEqual(['no', 'backup-none'])
@@ -103,7 +107,7 @@ test('damage is remembered until the file is repaired or a newer backup exists',
       remedy: expect.objectContaining({ runbook: 'etcd-backup' }),
     }),
   )
-  expect(basename((await at.act('recover.survey', { defer: 'backups' }))['newestBackup'].path)).toBe(older)
+  expect(bestBackupIn(await at.act('recover.survey', { defer: 'backups' }))).toBe(older)
   await backUp()
   expect((await verdictNow()).answer).toBe('yes')
 })
@@ -301,11 +305,10 @@ test('a recovery records the damage that it finds, and notices a newer backup th
   renameSync(far, `${far}.off`)
   writeFileSync(far, '')
   const survey = await at.act('recover.survey')
-  expect([basename(survey['newestBackup'].path), survey['unlisted']]).toEqual([older, ['h3']])
+  expect([bestBackupIn(survey), survey['unlisted']]).toEqual([older, ['h3']])
   expect(inShort(await verdictNow())).toContain('backup-damaged h2')
-  const choice = await at.act('recover.choose', { survey, way: 'snapshot', over: true })
-  const recheck = async () =>
-    (await at.act('recover.recheck', { hosts: [], clusterId: '', knownIndex: 0, choice }))['problems']
+  const decision = await at.act('recover.decide', { survey, way: 'snapshot', accepts: 'serving' })
+  const recheck = async () => (await at.act('recover.recheck', { decision }))['problems']
   expect(await recheck()).toEqual([])
   rmSync(far)
   renameSync(`${far}.off`, far)

@@ -20,7 +20,7 @@ export const timelineRecord = z.object({
   parent: z.string(),
   /** The last revision of the parent that was restored. */
   revision: z.int(),
-  /** Set if a member's data was restored: that member, as HOST/MEMBER-ID. */
+  /** Set if a data directory was restored: HOST, or HOST:PATH if it had been moved aside. */
   source: z.string().optional(),
   run: z.string(),
   /** Set if an operator accepted a loss: the members whose own writes were given up, as HOST/MEMBER-ID. */

@@ -105,7 +105,7 @@ const ofCluster = ({ copies, clusterId }: RecoverySurvey): readonly Copy[] =>
 /** Returns the highest revision of the cluster's current history in any copy or segment. */
 export const knownRevision = (survey: RecoverySurvey): number =>
   Math.max(
-    0,
+    survey.savedRevision ?? 0,
     ...ofCluster(survey).flatMap((one) => [
       one.revision ?? 0,
       one.kind === 'backup' ? (one.point?.storedRevision ?? 0) : 0,

@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { memberKey } from '../../backup/history/copy.ts'
 import { noPoint, restorePoint } from '../../backup/continuous/point.ts'
 import { branchPoint } from '../restore/begin-timeline.ts'
 import { noneReplaced, replacedLeases } from '../restore/replace-leases.ts'
@@ -84,7 +83,7 @@ export function restoreInputsOf(decision: Revised): z.output<typeof restoreInput
       replaces: isApart ? timeline : survey.timeline,
       parent: timeline,
       revision: source?.revision ?? 0,
-      ...(data?.memberId && { source: memberKey({ host: data.host, memberId: data.memberId }) }),
+      ...(data && { source: placeOf(data) }),
     },
     replacesLeases: mayLoseWrites(decision) && !request.keepLeases,
     replaced,

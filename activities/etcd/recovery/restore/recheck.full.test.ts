@@ -12,10 +12,11 @@ afterAll(() => at?.close())
 
 const killAll = () => Promise.all(hosts.map((host) => at.lab.kill(host)))
 
-/** Returns the inputs that a recovery would take from its survey. */
-async function survey() {
-  const { clusterId, hosts: logs } = await at.act('recover.survey')
-  return { hosts, clusterId, logs }
+/** Returns a decision to restore, in which every log has the given end. */
+async function decided(end: object = {}) {
+  const survey = await at.act('recover.survey')
+  const copies = survey['copies'].map((one: { log: object }) => ({ ...one, log: { ...one.log, ...end } }))
+  return { decision: await at.act('recover.decide', { survey: { ...survey, copies }, way: 'survivor' }) }
 }
 
 async function serveBriefly() {
@@ -25,17 +26,16 @@ async function serveBriefly() {
 }
 
 test('an election shows that the cluster has served, even if no commit index does', async () => {
-  const asked = { ...(await survey()), knownIndex: 1_000_000 }
+  const asked = await decided({ index: 1_000_000 })
   expect(await at.act('recover.recheck', asked)).toMatchObject({ problems: [], unknown: [] })
 
   await serveBriefly()
   expect((await at.act('recover.recheck', asked))['problems'].length).toBeGreaterThanOrEqual(2)
 })
 
-test('a log that is longer than the history to recover is a sign only once it has grown', async () => {
-  const asked = { ...(await survey()), knownIndex: 1 }
+test('so does a log that has grown', async () => {
+  const asked = await decided({ term: 1_000_000 })
   expect(await at.act('recover.recheck', asked)).toMatchObject({ problems: [], unknown: [] })
-  expect((await at.act('recover.recheck', { ...asked, logs: [] }))['problems']).toHaveLength(3)
 
   await serveBriefly()
   expect((await at.act('recover.recheck', asked))['problems'].length).toBeGreaterThanOrEqual(2)

@@ -160,6 +160,10 @@ async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
       .map(({ manifest }) => manifest.takenAt)
       .toSorted()
       .at(-1),
+    savedRevision: own
+      .filter(({ manifest }) => found.lineage.ownershipOf(manifest) === 'own')
+      .map(({ manifest }) => manifest.revision)
+      .toSorted((a, b) => b - a)[0],
     leased: newest?.leased,
     claimedRevision,
     rejected,

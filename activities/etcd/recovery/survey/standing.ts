@@ -1,7 +1,8 @@
 import { type ClusterHistory, lostCopies, memberKey, noHistory } from '../../backup/history/copy.ts'
 import type { Repository } from '../../backup/snapshots/repository.ts'
 import type { Backups } from '../../backup/snapshots/store.ts'
-import { clusterIdOf } from '../../backup/snapshots/timeline.ts'
+import { asidePrefix } from '../../access/host/names.ts'
+import { clusterIdOf, type TimelineRecord } from '../../backup/snapshots/timeline.ts'
 import { setAsideByRestore, setAsideMs } from '../../diagnosis/observe/moves.ts'
 import type { Observation } from '../../diagnosis/observe/observation.ts'
 import { mostCommon } from '../../diagnosis/rules/recovery.ts'
@@ -47,6 +48,10 @@ export interface Circumstances {
 
 const lostIds = (history: ClusterHistory | undefined) => lostCopies(history).map(({ clusterId }) => clusterId)
 
+/** A restore from data in place moves that data aside under the key of its run. */
+const isSourceOf = ({ source, run }: TimelineRecord, { host, path, aside }: DataCopy): boolean =>
+  aside !== undefined && (source === `${host}:${path}` || (source === host && path.includes(asidePrefix({ key: run }))))
+
 /** Returns the standing of a data directory as far as the timelines determine it. */
 export function standingInLineage(
   copy: DataCopy,
@@ -58,7 +63,7 @@ export function standingInLineage(
   const restore = records.find(({ origin, replaces }) => origin === 'restore' && clusterIdOf(replaces) === id)
   if (records.some(({ givenUp }) => givenUp?.includes(key))) return 'given-up'
   if (id !== clusterId && restore)
-    return copy.aside && restore.source === key && found.lineage.history.has(restore.id)
+    return isSourceOf(restore, copy) && found.lineage.history.has(restore.id)
       ? 'candidate'
       : 'given-up'
   if (!copy.aside) return 'candidate'

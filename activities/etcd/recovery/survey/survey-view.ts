@@ -88,6 +88,7 @@ export const survey = z.strictObject({
   hasLostWrites: z.boolean().describe('True if the cluster is known to have gone back, or to have split'),
   partial: z.boolean().describe('True if `defer` left a file unread'),
   lastBackupAt: text.optional().describe('When the newest backup with this cluster ID was taken, in UTC'),
+  savedRevision: whole.optional().describe('The highest revision of those backups, including damaged ones'),
   leased: leaseCensus.optional().describe('The leased keys in the newest valid backup'),
   claimedRevision: whole.optional().describe('The revision that the names of the segments reach'),
   rejected: names.describe('For each backup that is newer than the best one, why it is unusable'),
