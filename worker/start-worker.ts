@@ -36,6 +36,7 @@ import { Gate } from './admission/gate.ts'
 import { Ledger } from './admission/ledger.ts'
 import { loadOwn } from './runbooks/own-actions.ts'
 import { ownRunbooks } from './runbooks/runbooks.ts'
+import { reporter } from './repeat.ts'
 import { searchAttributes } from './monitoring/search-attributes.ts'
 import { serveOwn } from './runbooks/serve-own.ts'
 import { Silences } from './alerts/silences.ts'
@@ -237,6 +238,9 @@ async function serve(
     keepers.push(keepCheckingSchedules(parts, (all) => watching?.schedules(all)))
   if (configuration.continuousBackup)
     keepers.push(keepContinuousBackups(parts, (name) => followers.has(name)))
+  const report = reporter(say)
+  report('attributes', advice)
+  keepers.push(attributes.keep((text) => report('attributes', text)))
   const ended = runThenClose(worker, [...keepers, environment, collecting, record, connection])
   ended.catch(() => undefined)
   /**
@@ -249,7 +253,6 @@ async function serve(
     if (worker.getState() === 'RUNNING') worker.shutdown()
     await Promise.race([ended, sleep(closeMs, undefined, { ref: false })])
   }
-  if (advice !== undefined) say(advice)
   return {
     /** Resolves when the worker has stopped, and rejects if it failed. */
     ended,

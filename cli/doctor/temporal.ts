@@ -2,11 +2,11 @@ import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client'
 import { packageVersion } from '../../activities/common/package-root.ts'
 import { freshPollers, type TemporalConnection } from '../../client/connection.ts'
 import { isWorkerRunning } from '../../client/is-alive.ts'
-import { catalogueId } from '../../views/pages/run-page.ts'
+import { catalogueId, withoutHelpers } from '../../views/pages/run-page.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { versionOfWorker, hasOldRules, mixedWorkersText } from '../../dsl/util/worker-identity.ts'
-import { attributeNames, commandFor } from '../../worker/monitoring/search-attributes.ts'
+import { attributesQuery, commandFor } from '../../worker/monitoring/search-attributes.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 
 /** gRPC status codes. */
@@ -35,26 +35,43 @@ export async function checkTemporal(connection: TemporalConnection): Promise<rea
           ),
     ]
   }
-  const query = attributeNames.map((name) => `${name} = "-"`).join(' AND ')
-  const attributes = await connection
-    .ask(() => service.countWorkflowExecutions({ namespace, query }))
-    .then(
-      () => [],
-      (error: unknown) =>
-        hasCode(error, invalidArgument)
-          ? warning(
-              'Search attributes are missing, so runs cannot be searched by cluster or state.',
-              `Start a worker, or run: ${commandFor(namespace, address)}`,
-            )
-          : unknown(
-              `Cannot list runs: ${messageOf(error)}`,
-              "Check the server's log for visibility store errors.",
-            ),
-    )
+  const checkAttributes = async () => {
+    try {
+      await connection.ask(() => service.countWorkflowExecutions({ namespace, query: attributesQuery }))
+      return []
+    } catch (error) {
+      if (!hasCode(error, invalidArgument)) throw error
+    }
+    const stuck = await findStuckRuns(connection)
+    const next = `Start a worker, or run: ${commandFor(namespace, address)}`
+    return stuck.length === 0
+      ? warning('Search attributes are missing, so runs cannot be searched by cluster or state.', next)
+      : problem(`Search attributes are missing, and these runs cannot continue: ${stuck.join(', ')}.`, next)
+  }
+  const attributes = await checkAttributes().catch((error: unknown) =>
+    unknown(`Cannot list runs: ${messageOf(error)}`, "Check the server's log for visibility store errors."),
+  )
   return [
     ok(`Temporal is reachable at ${address}. Namespace "${namespace}" retains finished runs for ${kept}.`),
     attributes,
   ].flat()
+}
+
+/** Returns those of the 100 newest open runs whose workflow task keeps failing, as it does if it sets a lost attribute. */
+async function findStuckRuns(connection: TemporalConnection): Promise<readonly string[]> {
+  const { client, namespace, taskQueue } = connection
+  const service = client.workflowService
+  const query = `TaskQueue = "${taskQueue}" AND ${withoutHelpers} AND ExecutionStatus = "Running"`
+  const { executions } = await connection.ask(() =>
+    service.listWorkflowExecutions({ namespace, query, pageSize: 100 }),
+  )
+  const stuck = executions.map(async ({ execution = null }) => {
+    const { pendingWorkflowTask } = await connection.ask(() =>
+      service.describeWorkflowExecution({ namespace, execution }),
+    )
+    return (pendingWorkflowTask?.attempt ?? 0) > 1 ? [execution?.workflowId ?? ''] : []
+  })
+  return (await Promise.all(stuck)).flat()
 }
 
 export async function checkWorkers(connection: TemporalConnection): Promise<readonly DoctorFinding[]> {

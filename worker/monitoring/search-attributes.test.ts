@@ -30,7 +30,7 @@ test.each([
   async (missing: string[], known) => {
     const denied = () => Promise.reject(new Error('Request unauthorized.'))
     const countWorkflowExecutions = async ({ query }: { query: string }) => {
-      if (missing.some((name) => query.startsWith(name))) throw new Error('invalid search attribute')
+      if (missing.some((name) => query.includes(name))) throw new Error('invalid search attribute')
     }
     const connection = {
       operatorService: { listSearchAttributes: denied, addSearchAttributes: denied },

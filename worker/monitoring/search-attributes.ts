@@ -1,5 +1,7 @@
 import type { NativeConnection } from '@temporalio/worker'
+import { unlessAborted } from '../../activities/common/unless-aborted.ts'
 import { cloudUi } from '../../views/pages/run-page.ts'
+import { keepRepeating } from '../repeat.ts'
 import type { TemporalSettings } from '../settings/configuration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
@@ -8,43 +10,55 @@ const keyword = 2
 
 export const attributeNames = ['QuorateCluster', 'QuorateRunbook', 'QuorateState', 'QuorateBy']
 
+/** A query that every server rejects unless it has all of the attributes. */
+export const attributesQuery = attributeNames.map((name) => `${name} = "-"`).join(' AND ')
+
+const everyMs = 10_000
+
 /** Manages the search attributes used to list runs. They are optional: runs work without them. */
 export function searchAttributes(
   connection: NativeConnection,
   { namespace, address }: Pick<TemporalSettings, 'namespace' | 'address'>,
 ) {
-  let allThere = false
-  // Temporal Cloud denies workers the operator service, but every server rejects a query on an unknown attribute.
-  const isUnknown = (name: string): Promise<boolean> =>
-    connection.workflowService.countWorkflowExecutions({ namespace, query: `${name} = "-"` }).then(
-      () => false,
-      () => true,
-    )
   const missing = (): Promise<readonly string[]> =>
     connection.operatorService.listSearchAttributes({ namespace }).then(
       ({ customAttributes }) => attributeNames.filter((name) => Number(customAttributes?.[name]) !== keyword),
-      async () => {
-        const unknown = await Promise.all(attributeNames.map(isUnknown))
-        return attributeNames.filter((_, at) => unknown[at])
-      },
+      // Temporal Cloud denies workers the operator service.
+      () =>
+        connection.workflowService.countWorkflowExecutions({ namespace, query: attributesQuery }).then(
+          () => [],
+          () => attributeNames,
+        ),
     )
+  /** Creates the missing attributes. If that fails, returns advice for the operator. */
+  const register = async (): Promise<string | undefined> => {
+    try {
+      const wanted = await missing()
+      if (wanted.length === 0) return undefined
+      const searchAttributes = Object.fromEntries(wanted.map((name) => [name, keyword]))
+      await connection.operatorService.addSearchAttributes({ namespace, searchAttributes })
+      return undefined
+    } catch (error) {
+      return advice(namespace, address, error)
+    }
+  }
   return {
-    /** Returns true if the server has all search attributes. */
-    async known(): Promise<boolean> {
-      allThere ||= (await missing()).length === 0
-      return allThere
-    },
-    /** Creates the missing attributes. If that fails, returns advice for the operator. */
-    async register(): Promise<string | undefined> {
-      try {
-        const wanted = await missing()
-        if (wanted.length === 0) return undefined
-        const searchAttributes = Object.fromEntries(wanted.map((name) => [name, keyword]))
-        await connection.operatorService.addSearchAttributes({ namespace, searchAttributes })
-        return undefined
-      } catch (error) {
-        return advice(namespace, address, error)
+    /** Returns true if the server has all search attributes. Asks every time, because a server can lose them. */
+    known: async (): Promise<boolean> => (await missing()).length === 0,
+    register,
+    /** Creates the attributes again whenever they are lost. A run that uses them cannot continue until then. */
+    keep(onAdvice: (advice: string | undefined) => void) {
+      const renew = async () => {
+        const text = await register()
+        // A server that is down needs no advice.
+        if (text !== undefined) await connection.workflowService.describeNamespace({ namespace })
+        onAdvice(text)
       }
+      return keepRepeating(
+        everyMs,
+        (signal) => unlessAborted(renew(), signal, () => new Error('The worker is stopping.')),
+        () => undefined,
+      )
     },
   }
 }
