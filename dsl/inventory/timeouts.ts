@@ -23,6 +23,8 @@ export function timeoutsOf({ timeouts }: { readonly timeouts?: Partial<Timeouts>
     ownKind: all.write + all.retry,
     /** A request that reads or writes many keys. */
     bulk: 2 * (all.write + all.retry),
+    /** How long a recovery repeats a request that keeps failing. */
+    stall: 8 * (all.write + all.retry),
   }
 }
 

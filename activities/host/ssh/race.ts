@@ -76,18 +76,18 @@ export function firstReached(
   })
 }
 
-/** Waits up to `timeoutMs` for one attempt to connect from a host. */
+/** Waits up to `timeoutMs` for one attempt to connect from a host. `ifFailed` is the result if the host tried and failed. */
 export function dialWithin(
   timeoutMs: number,
   dial: (signal: AbortSignal) => Promise<Dialled & { readonly route: Route }>,
+  ifFailed: Unreached['silence'] = 'unknown',
 ): Promise<Reached | Unreached> {
   const contender: Contender = async (signal) => {
     const dialled = await dial(signal)
     if ('stream' in dialled) return dialled
-    return {
-      silence: 'unknown',
-      why: 'failed' in dialled ? dialled.failed || 'connection failed' : dialled.cannot,
-    }
+    return 'failed' in dialled
+      ? { silence: ifFailed, why: dialled.failed || 'connection failed' }
+      : { silence: 'unknown', why: dialled.cannot }
   }
   return firstReached([contender], { leadMs: 0, timeoutMs })
 }

@@ -62,9 +62,10 @@ export function connectFrom(
   host: RemoteHost,
   { address, port }: { readonly address: string; readonly port: number },
   timeoutMs: number,
+  ifFailed?: Unreached['silence'],
 ): Promise<Reached | Unreached> {
   const ssh = overSsh(host.readFrom ?? host)
-  return dialWithin(timeoutMs, (signal) => ssh.dial(address, port, signal))
+  return dialWithin(timeoutMs, (signal) => ssh.dial(address, port, signal), ifFailed)
 }
 
 export function overSsh(host: RemoteHost): SshHost {

@@ -1,5 +1,6 @@
 import { type ChannelCredentials, type Client, connectivityState, status } from '@grpc/grpc-js'
 import { type AllTimeouts, timeoutsOf } from '../../../../dsl/inventory/timeouts.ts'
+import { recordOf } from '../../../../dsl/util/json.ts'
 import { unlessAborted } from '../../../common/unless-aborted.ts'
 import { type Bridge, openBridge } from './bridge.ts'
 import { EtcdError, type Silence } from './errors.ts'
@@ -270,11 +271,24 @@ export const isShort = ({ patient, timeoutMs }: ChannelCall): boolean => patient
 const stalledForMs = 60_000
 const closedChannel: DialFailure = { silence: 'unknown', words: 'the worker has closed its connections' }
 
-const reads: ReadonlySet<string> = new Set(['Status', 'MemberList', 'Range', 'HashKV', 'Authenticate'])
+const reads: ReadonlySet<string> = new Set([
+  'Status',
+  'MemberList',
+  'Range',
+  'HashKV',
+  'Authenticate',
+  'LeaseTimeToLive',
+  'LeaseLeases',
+])
 
 /** Checks whether a call is read-only. `Alarm` with action 0 only lists the alarms. */
 export const onlyReads = (method: string, request: object): boolean =>
-  reads.has(method) || (method === 'Alarm' && 'action' in request && request.action === 0)
+  reads.has(method) ||
+  (method === 'Alarm' && 'action' in request && request.action === 0) ||
+  (method === 'Txn' &&
+    Object.values(request)
+      .flat()
+      .every((one) => 'request_range' in recordOf(one)))
 
 const needsLeader = (method: string, request: object): boolean =>
   method !== 'Status' && method !== 'HashKV' && !('linearizable' in request && !request.linearizable)

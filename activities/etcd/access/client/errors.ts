@@ -157,6 +157,7 @@ const sentences = {
   compacted: 'That revision was compacted. Use a newer one.',
   futureRevision: 'The member has not reached that revision yet.',
   leaseNotFound: 'The lease has expired or was revoked.',
+  leaseExists: '',
   authNotEnabled: 'Authentication is not enabled on the cluster.',
   answerTooLarge: '',
   tooManyRequests: 'The member is overloaded. It is applying entries more slowly than its log grows.',

@@ -27,6 +27,7 @@ export const etcdMessages = [
   ['required revision has been compacted', 'compacted'],
   ['required revision is a future revision', 'futureRevision'],
   ['lease not found', 'leaseNotFound'],
+  ['lease already exists', 'leaseExists'],
   ['authentication is not enabled', 'authNotEnabled'],
   ['too many requests', 'tooManyRequests'],
   ['permission denied', 'permissionDenied'],

@@ -139,7 +139,7 @@ function etcdError({ host, url, method, timeoutMs, signal }: Call, error: Servic
   return new EtcdError({ call: method, host, url, words: words.replace(/^etcdserver: /, ''), grpcCode })
 }
 
-function methodNamed(name: string): EtcdMethod {
+export function methodNamed(name: string): EtcdMethod {
   const method = (methods ??= loadEtcdMethods()).get(name)
   if (!method)
     throw new Error(`The etcd API has no method ${name}. This is a bug in Quorate; please report it.`)

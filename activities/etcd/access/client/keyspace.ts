@@ -28,8 +28,8 @@ export interface Keyspace {
   count(range: KeyRange, revision: number): Promise<number>
   /** Reads a key at a revision (0 for the current one). */
   get(key: Buffer, revision: number): Promise<StoredKey | undefined>
-  /** Reads the current state of a batch of keys. */
-  getEach(keys: readonly Buffer[]): Promise<readonly (StoredKey | undefined)[]>
+  /** Reads a batch of keys at a revision, by default the current one. */
+  getEach(keys: readonly Buffer[], revision?: number): Promise<readonly (StoredKey | undefined)[]>
   /**
    * Yields complete revisions, starting at `from`. Can throw `HistoryCompacted` or `RevisionTooLarge`, and throws
    * `EtcdError` after an hour.
@@ -124,6 +124,19 @@ export function keyspaceOver(
       limit = Math.min(pageKeys, 8 * kvs.length, Math.ceil(pageBytes / size))
     }
   }
+  const readEach = async (keys: readonly Buffer[], revision: number): Promise<(StoredKey | undefined)[]> => {
+    const request: ITxnRequest = { success: keys.map((key) => ({ request_range: { key, revision } })) }
+    try {
+      return readsAnswer.parse(await read('Txn', request)).responses.map((one) => one.response_range.kvs[0])
+    } catch (error) {
+      if (!(error instanceof EtcdError) || error.code !== 'answerTooLarge' || keys.length === 1) throw error
+      const half = keys.length >> 1
+      return [
+        ...(await readEach(keys.slice(0, half), revision)),
+        ...(await readEach(keys.slice(half), revision)),
+      ]
+    }
+  }
   const writeGroups = async (groups: readonly (readonly KeyWrite[])[]) => {
     const shown = { keys: groups.flat().length, first: groups[0]?.[0]?.key }
     const request: ITxnRequest = { success: groups.map(transactionOf) }
@@ -141,13 +154,8 @@ export function keyspaceOver(
     pages,
     count: async (range, revision) => (await readRange({ ...range, revision, count_only: true })).count,
     get: async (key, revision) => (await readRange({ key, revision })).kvs[0],
-    async getEach(keys) {
-      const readSome = async (some: readonly Buffer[]) => {
-        const request: ITxnRequest = { success: some.map((key) => ({ request_range: { key } })) }
-        return readsAnswer.parse(await read('Txn', request)).responses.map((one) => one.response_range.kvs[0])
-      }
-      return (await Promise.all(groupsOf(keys).map(readSome))).flat()
-    },
+    getEach: async (keys, revision = 0) =>
+      (await Promise.all(groupsOf(keys).map((some) => readEach(some, revision)))).flat(),
     watch(range, from) {
       const countAt = (revision: number) => readRange({ ...range, revision, count_only: true })
       return watch({ channel, range, signal, countAt }, from)
@@ -166,12 +174,12 @@ export function keyspaceOver(
       return all
     },
     async leaseSeconds(ID) {
-      const { grantedTTL } = timeToLiveAnswer.parse(await read('LeaseTimeToLive', { ID }, 2000))
+      const { grantedTTL } = timeToLiveAnswer.parse(await read('LeaseTimeToLive', { ID }, timeouts.patient))
       return grantedTTL > 0 ? grantedTTL : undefined
     },
     leases: async () => leasesAnswer.parse(await read('LeaseLeases', {})).leases.map(({ ID }) => ID),
     leaseKeys: async (ID) =>
-      keysAnswer.parse(await read('LeaseTimeToLive', { ID, keys: true }, timeouts.read)).keys,
+      keysAnswer.parse(await read('LeaseTimeToLive', { ID, keys: true }, timeouts.patient)).keys,
     grantLease: async (TTL, ID = noLease) =>
       leaseAnswer.parse(await change('LeaseGrant', { ID, TTL }, { ID, TTL })).ID,
     async revokeLease(ID) {
@@ -206,7 +214,8 @@ const transactionOf = (group: readonly KeyWrite[]): IRequestOp => ({
  */
 const [mostGroups, groupWrites, requestBytes] = [4, 124, 2 ** 20]
 
-const groupsOf = <Item>(items: readonly Item[]): Item[][] =>
+/** Splits items into groups that fit one transaction. */
+export const groupsOf = <Item>(items: readonly Item[]): Item[][] =>
   Array.from({ length: Math.ceil(items.length / groupWrites) }, (_, at) =>
     items.slice(at * groupWrites, (at + 1) * groupWrites),
   )

@@ -46,7 +46,7 @@ function previewEndpoint(endpoint: EtcdEndpoint, record: ChangeRecord): EtcdEndp
         pages: (range, revision) => keys.pages(range, revision),
         get: (key, revision) => keys.get(key, revision),
         count: (range, revision) => keys.count(range, revision),
-        getEach: (some) => keys.getEach(some),
+        getEach: (some, revision) => keys.getEach(some, revision),
         watch: (range, from) => keys.watch(range, from),
         leaseSeconds: (id) => keys.leaseSeconds(id),
         leases: () => keys.leases(),

@@ -29,7 +29,8 @@ export function storedKeyOf(message: object): StoredKey {
     key: bytesOf(raw['key']),
     value: bytesOf(raw['value']),
     version: numberOf(raw['version']),
-    lease: String(raw['lease']),
+    // Formatting a 64-bit number is slow, and most keys have no lease.
+    lease: numberOf(raw['lease']) === 0 ? '0' : String(raw['lease']),
     createRevision: numberOf(raw['create_revision']),
     modRevision: numberOf(raw['mod_revision']),
   }

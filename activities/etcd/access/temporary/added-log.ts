@@ -1,5 +1,6 @@
 // Reads the requests that a temporary etcd has accepted. Everything that changes its state, with or without a new
 // revision, is an entry of its Raft log. Source: etcd 3.4 to 3.7, raft_internal.proto; go.etcd.io/raft, raft.proto.
+import { createHash } from 'node:crypto'
 import { shellScript } from '../../../common/shell-script.ts'
 import type { RemoteHost } from '../../../host/ssh/remote-host.ts'
 import { streamOutput } from '../../../host/ssh/streams.ts'
@@ -29,8 +30,10 @@ export interface LoggedRequest {
   readonly lease?: string
   /** The TTL of a grant. */
   readonly seconds?: number
-  /** The key that a transaction would read if it failed. */
+  /** The last key that a transaction would read if it failed. */
   readonly tag?: string
+  /** The SHA-256 of a request, unless it is a grant or revocation. */
+  readonly digest?: string
 }
 
 /** The WAL directory of a temporary etcd, and the one that it was copied from; "" if etcd started from a snapshot. */
@@ -111,9 +114,11 @@ function requestOf(entry: Message): LoggedRequest {
   if (kind === 'LeaseGrant')
     return { ...common, seconds: Number(numberIn(body, 1)), lease: String(numberIn(body, 2)) }
   if (kind === 'LeaseRevoke') return { ...common, lease: String(numberIn(body, 1)) }
-  if (kind === 'Txn') return { ...common, tag: bytesIn(messageIn(messageIn(body, 3), 1), 1).toString() }
+  const digest = createHash('sha256').update(bytesIn(request, field)).digest('base64')
+  if (kind === 'Txn')
+    return { ...common, digest, tag: bytesIn(messageIn(messageIn(body, 3), 1), 1).toString() }
   // Action 0 lists the alarms.
-  return kind === 'Alarm' && numberIn(body, 1) === 0n ? { ...common, kind: 'none' } : common
+  return kind === 'Alarm' && numberIn(body, 1) === 0n ? { ...common, kind: 'none' } : { ...common, digest }
 }
 
 const writes: Readonly<Record<number, LoggedKind>> = {

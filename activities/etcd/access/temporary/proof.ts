@@ -1,13 +1,15 @@
 // Proves from the log of a temporary etcd that its data has only the source's writes and Quorate's own.
 import { countOf } from '../../../../dsl/util/text.ts'
-import { type Channel, onlyReads } from '../client/channel.ts'
 import type { LoggedRequest, LoggedKind } from './added-log.ts'
 
 /** The facts that a temporary etcd's log is checked against. */
 export interface ExpectedLog {
   /** An index that the log must reach. */
   readonly through: number
-  /** How often Quorate has sent each request. A revocation is counted as `LeaseRevoke ID`. */
+  /**
+   * How often Quorate has sent each kind of request. A grant or revocation is counted as `KIND ID`. Any other repeated
+   * request is counted as `KIND again`, and accounts only for an exact copy of the entry of that kind before it.
+   */
   readonly sent?: ReadonlyMap<string, number>
   /**
    * The entries up to `index` are from earlier steps and attempts, whose counts are lost. They can be of these kinds,
@@ -30,12 +32,13 @@ export function foreignRequests(
 ): readonly LoggedRequest[] {
   const left = new Map(sent)
   const notDue = new Set<string | undefined>()
+  const lastDigests = new Map<LoggedKind, string | undefined>()
   const isSent = (name: string): boolean => {
     const count = left.get(name) ?? 0
     left.set(name, count - 1)
     return count > 0
   }
-  return log.filter(({ index, kind, hasUser, lease, seconds: ttl = 0, tag }) => {
+  return log.filter(({ index, kind, hasUser, lease, seconds: ttl = 0, tag, digest }) => {
     if (kind === 'none') return false
     const mayExpire = kind === 'LeaseRevoke' && !notDue.has(lease)
     if (mayExpire && !hasUser) return false
@@ -44,8 +47,10 @@ export function foreignRequests(
       return !isOwn && !(mayExpire && mayUseAuth)
     }
     if (kind === 'LeaseGrant' && ttl > seconds) notDue.add(lease)
-    if (kind !== 'LeaseRevoke') return !isSent(kind)
-    return !isSent(`${kind} ${lease}`) && !(mayExpire && mayUseAuth)
+    if (lease !== undefined) return !isSent(`${kind} ${lease}`) && !(mayExpire && mayUseAuth)
+    const isCopy = digest !== undefined && digest === lastDigests.get(kind)
+    lastDigests.set(kind, digest)
+    return !(isCopy && isSent(`${kind} again`)) && !isSent(kind)
   })
 }
 
@@ -85,22 +90,4 @@ const wording: Readonly<Record<LoggedKind, string>> = {
   membership: 'membership',
   auth: 'users or roles',
   other: 'unknown request',
-}
-
-/**
- * Returns a channel that counts its requests in `sent`. It tags each transaction with a read in its failure branch,
- * which never runs, because Quorate's conditions are in nested transactions.
- */
-export function countingRequests(channel: Channel, sent: Map<string, number>, tag: string): Channel {
-  const failure = [{ request_range: { key: Buffer.from(tag) } }]
-  return {
-    close: () => channel.close(),
-    route: () => channel.route(),
-    stream: (method, request, options) => channel.stream(method, request, options),
-    call(method, request, options) {
-      const name = method === 'LeaseRevoke' && 'ID' in request ? `${method} ${String(request.ID)}` : method
-      if (!onlyReads(method, request)) sent.set(name, (sent.get(name) ?? 0) + 1)
-      return channel.call(method, method === 'Txn' ? { failure, ...request } : request, options)
-    },
-  }
 }

@@ -37,10 +37,18 @@ if [ -x "$bin/etcdutl" ]; then program=$bin/etcdutl; else program=$bin/etcdctl; 
   --data-dir "$work/data" --name "$name" ${bump:+--bump-revision "$bump" --mark-compacted} \
   --initial-cluster "$name=http://127.0.0.1:1" --initial-advertise-peer-urls http://127.0.0.1:1 \
   --initial-cluster-token "quorate-scratch-$$") >&2 </dev/null || fail 'the snapshot could not be restored'
-throwaway_start "$work/data" "$name" --max-request-bytes 16000000
+# etcd commits its database for each revoked lease (`pendingDeleteOperations` in storage/backend/batch_tx.go), and pauses
+# between the batches of a compaction. This copy has no other clients, and is never used after a crash. Not every early
+# 3.4 release has these flags.
+case $( (unset_settings ETCD && exec "$bin/etcd" --version) | sed -n 's/^etcd Version: //p') in
+  3.4.[0-9] | 3.4.[12][0-9] | '') set -- ;;
+  3.[45].*) set -- --unsafe-no-fsync --experimental-compaction-batch-limit 100000 ;;
+  *) set -- --unsafe-no-fsync --compaction-batch-limit 100000 ;;
+esac
+throwaway_start "$work/data" "$name" --max-request-bytes 16000000 "$@"
 echo "ready $throwaway_url"
 read -r word && [ "$word" = save ] || exit 0
-ctl_writes=$work/saved.db.part ctl --command-timeout="${limit}s" snapshot save "$work/saved.db" >&2 || fail 'the changed data could not be saved'
+ctl_writes=$work/saved.db.part ctl_read --command-timeout="${limit}s" snapshot save "$work/saved.db" || fail 'the changed data could not be saved'
 throwaway_stop
 echo stopped
 verify_snapshot "$work/saved.db"

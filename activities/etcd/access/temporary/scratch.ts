@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { PassThrough } from 'node:stream'
-import { timeoutsOf } from '../../../../dsl/inventory/timeouts.ts'
+import { type AllTimeouts, timeoutsOf } from '../../../../dsl/inventory/timeouts.ts'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../../common/failure.ts'
 import { redactedEnd } from '../../../common/redact/secrets.ts'
@@ -13,6 +13,7 @@ import { type Channel, openChannel } from '../client/channel.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { etcdEndpoint, disarming } from '../client/endpoint.ts'
 import { EtcdError } from '../client/errors.ts'
+import { isTransient } from '../client/repeat.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { tokenKeeper } from '../client/token.ts'
 import type { MemberDialer } from '../client/way.ts'
@@ -25,7 +26,10 @@ import {
   createOneTimeCertificate,
   type OneTimeCertificate,
 } from './one-time-certificate.ts'
-import { countingRequests, discardedAdvice, inPlaceAdvice, whyUnproven } from './proof.ts'
+import { type GrantedLeases, readGrantedLeases } from './granted-leases.ts'
+import { leaseChannel } from './lease-channel.ts'
+import { patientChannel } from './patient-channel.ts'
+import { discardedAdvice, inPlaceAdvice, whyUnproven } from './proof.ts'
 import { findScratch, receivedDirectory } from '../host/places.ts'
 import { clientUrl, type EtcdLayout } from '../../../../dsl/etcd/layout.ts'
 
@@ -41,6 +45,8 @@ export interface ScratchEtcd {
   /** Stops etcd, and flushes the data directory if it is a member's. */
   stop(): Promise<void>
   raise(alarm: Alarm): Promise<void>
+  /** Returns the TTL that each lease was granted with; undefined if it has just expired. Renews the leases. */
+  readLeases(): Promise<GrantedLeases>
 }
 
 export interface ScratchRequest {
@@ -114,7 +120,12 @@ export async function withScratchEtcd<Result>(
   try {
     const url = await lineWith('ready')
     const [sent, tag, timeouts] = [new Map<string, number>(), context.run.key, timeoutsOf(cluster)]
-    const opened = (channel = countingRequests(channelTo(host, url, certificate), sent, tag))
+    const opened = (channel = patientChannel(
+      channelTo(host, url, certificate, timeouts, context.signal),
+      sent,
+      tag,
+      timeouts,
+    ))
     const endpoint = etcdEndpoint({
       host: name,
       url,
@@ -148,18 +159,15 @@ export async function withScratchEtcd<Result>(
       endpoint,
       async refusesLogin() {
         const keeper = cluster.auth && tokenKeeper(cluster.name, cluster.auth, () => [])
-        const login = keeper?.renew(opened, undefined, { timeoutMs: timeouts.patient })
+        const login = keeper?.renew(opened, undefined, options)
         const refusal = await login?.catch((error: unknown) => error)
         return refusal instanceof EtcdError && refusal.code === 'wrongPassword'
       },
+      readLeases: () => readGrantedLeases(opened, endpoint.keyspace(context.signal), options),
       startedMs,
       stop,
       async raise(alarm) {
-        await opened.call(
-          'Alarm',
-          { ...disarming(alarm), action: AlarmAction.Activate },
-          { timeoutMs: timeouts.write },
-        )
+        await opened.call('Alarm', { ...disarming(alarm), action: AlarmAction.Activate }, options)
       },
       async save() {
         await prove(() => {
@@ -180,6 +188,17 @@ export async function withScratchEtcd<Result>(
 }
 
 /**
+ * Like `withScratchEtcd`, for work that changes only a copy of a snapshot. Starts again from the snapshot, once, if etcd
+ * has exited or stays unresponsive.
+ */
+export const withRestartedScratchEtcd: typeof withScratchEtcd = (context, request, use) =>
+  withScratchEtcd(context, request, use).catch((error: unknown) => {
+    if (!isTransient(error) || context.signal.aborted) throw error
+    context.progress({ text: 'restarting the temporary etcd' })
+    return withScratchEtcd(context, request, use)
+  })
+
+/**
  * What `survivor.force` and an interrupted `survivor.leases` can have sent, besides tagged transactions. The next
  * attempt revokes every lease that it finds.
  */
@@ -195,15 +214,26 @@ export async function originOfMember({ run }: ActionContext, host: RemoteHost, l
   return { kept, logs, next: inPlaceAdvice(layout.dataDir, kept) }
 }
 
-function channelTo(host: RemoteHost, url: string, { cert, key }: OneTimeCertificate): Channel {
+function channelTo(
+  host: RemoteHost,
+  url: string,
+  { cert, key }: OneTimeCertificate,
+  timeouts: AllTimeouts,
+  signal: AbortSignal,
+): Channel {
   const port = Number(new URL(url).port)
   const connect: MemberDialer['connect'] = async () => {
-    const reached = await connectFrom(host, { address: '127.0.0.1', port }, 15_000)
+    const reached = await connectFrom(host, { address: '127.0.0.1', port }, timeouts.bulk, 'refused')
     return 'why' in reached ? { silence: reached.silence, fromHost: reached.why } : reached
   }
   const way = { connect, connectFromHost: connect, noteAnswer: () => undefined }
   const material = { ca: Buffer.from(cert), cert: Buffer.from(cert), key: Buffer.from(key) }
-  return openChannel({ host: host.name, way, url, tls: async () => material })
+  const target = { host: host.name, way, url }
+  return leaseChannel(openChannel({ ...target, timeouts, tls: async () => material }), {
+    ...target,
+    material,
+    signal,
+  })
 }
 
 const script = shellScript('etcd/access/temporary/scratch.sh')

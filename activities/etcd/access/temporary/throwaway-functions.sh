@@ -14,6 +14,7 @@
 #   throwaway_begin                      kills any etcd from an earlier attempt, and arranges to stop etcd on exit
 #   throwaway_start DATA NAME [FLAG…]    starts etcd and waits until it serves linearizable reads
 #   ctl ARGUMENT…                        runs etcdctl against the temporary etcd
+#   ctl_read ARGUMENT…                   does the same for a read, with three attempts, and sets `answer`
 #   throwaway_report                     prints the lines `state JSON`, `members JSON`, `count KEYS` and `kvhash JSON`,
 #                                        and runs the function named in `after_state` right after the first
 #   throwaway_log SOURCE                 prints `log HEX`: the first 256 KiB that etcd added to the WAL from SOURCE
@@ -57,10 +58,19 @@ gone() { [ -z "$throwaway_pid" ] || [ -z "$(stamp "$throwaway_pid")" ]; }
 ctl() (
   unset_settings ETCDCTL
   set -- --cacert="$throwaway_keys/crt" --cert="$throwaway_keys/crt" --key="$throwaway_keys/key" "$@"
-  set -- env ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$throwaway_url" --dial-timeout=2s --command-timeout=60s "$@"
+  set -- env ETCDCTL_API=3 "$bin/etcdctl" --endpoints="$throwaway_url" --dial-timeout=60s --command-timeout=60s "$@"
   [ -z "${ctl_writes:-}" ] || run_evenly "$ctl_writes" 0 "$@"
   exec "$@"
 )
+
+ctl_read() {
+  for _ in 1 2 3; do
+    answer=$(ctl "$@") && return
+    ! gone || break
+    nap
+  done
+  return 1
+}
 
 throwaway_exit() {
   code=$?
@@ -204,7 +214,7 @@ watch_time() {
 throwaway_serves() {
   while :; do
     gone && { wait "$throwaway_pid" 2>/dev/null; throwaway_pid=; kill "$throwaway_watch" 2>/dev/null; return 1; }
-    if ctl --command-timeout=2s get --limit=1 --keys-only quorate-throwaway >/dev/null 2>"$mark.said"; then rm -f "$mark.said"; return; fi
+    if ctl --dial-timeout=2s --command-timeout=2s get --limit=1 --keys-only quorate-throwaway >/dev/null 2>"$mark.said"; then rm -f "$mark.said"; return; fi
     gone || ! grep -q -e 'user name is empty' -e 'permission denied' -e 'x509: ' "$mark.said" ||
       fail "the temporary etcd did not accept its own certificate: $(tail -n 1 "$mark.said" | cut -c 1-300)"
     ! grep -q 'corrupt cluster' "$mark.said" ||
@@ -237,16 +247,16 @@ throwaway_log() {
 # revision in the first status.
 # Counts keys with --limit, which does not affect the reported count, because etcdctl 3.4 has no --count-only.
 throwaway_report() {
-  answer=$(ctl endpoint status -w json) || fail 'the temporary etcd did not report its status'
+  ctl_read endpoint status -w json || fail 'the temporary etcd did not report its status'
   echo "state $answer"
   throwaway_revision=${throwaway_revision:-$(printf '%s\n' "$answer" | sed -n 's/.*"revision":\([0-9]*\).*/\1/p')}
   "${after_state:-:}"
-  answer=$(ctl member list -w json) || fail 'the temporary etcd did not list its members'
+  ctl_read member list -w json || fail 'the temporary etcd did not list its members'
   echo "members $answer"
-  answer=$(ctl --command-timeout=30m get '' --from-key --keys-only --limit=1 --rev="${throwaway_revision:-0}" -w fields) || fail 'the temporary etcd did not report its key count'
+  ctl_read --command-timeout=30m get '' --from-key --keys-only --limit=1 --rev="${throwaway_revision:-0}" -w fields || fail 'the temporary etcd did not report its key count'
   echo "count $(printf '%s\n' "$answer" | sed -n 's/^"Count" : //p' | tail -n 1)"
   # Some releases refuse to hash the revision that was last compacted, unless it is asked for as the current one.
-  answer=$(ctl --command-timeout=30m endpoint hashkv --rev="${throwaway_revision:-0}" -w json 2>/dev/null) ||
-    answer=$(ctl --command-timeout=30m endpoint hashkv -w json) || fail 'the temporary etcd did not report its key hash'
+  ctl_read --command-timeout=30m endpoint hashkv --rev="${throwaway_revision:-0}" -w json 2>/dev/null ||
+    ctl_read --command-timeout=30m endpoint hashkv -w json || fail 'the temporary etcd did not report its key hash'
   echo "kvhash $answer"
 }

@@ -1,7 +1,10 @@
 import { z } from 'zod'
-import { collect, inOrder } from '../../../common/in-order.ts'
+import { timeoutsOf } from '../../../../dsl/inventory/timeouts.ts'
+import { ActionError } from '../../../common/failure.ts'
+import { clusterNamed } from '../../../common/look-up.ts'
 import { defineAction } from '../../../engine/action/action.ts'
 import type { Keyspace } from '../../access/client/keyspace.ts'
+import { isTransient, repeatPatiently } from '../../access/client/repeat.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
 import { newLease } from './replace.ts'
 import { writeAll } from './rewrite.ts'
@@ -25,14 +28,23 @@ export const leasesEnd = defineAction({
   example: { cluster: 'demo', leases: [{ id: '7587', seconds: 30 }], stoppedAt: '2027-03-01T02:00:30Z' },
   timeoutMs: 10 * 60_000,
   run: async ({ cluster, leases, stoppedAt }, context) => {
-    const keyspace = (await findHealthyEndpoint(context, cluster)).keyspace(context.signal)
+    const [{ signal }, timeouts] = [context, timeoutsOf(clusterNamed(context.inventory, cluster))]
+    let keyspace: Keyspace | undefined
     let [revoked, movedBytes] = [0, 0]
+    // Without a keyspace, no member serves at the moment.
+    const mayPass = (error: unknown) => (keyspace ? isTransient(error) : error instanceof ActionError)
     for (const { id, seconds } of leases) {
-      const left = Math.ceil(seconds - (Date.now() - Date.parse(stoppedAt)) / 1000)
-      if (left <= 0) {
-        await keyspace.revokeLease(id)
-        revoked++
-      } else if (movedBytes < mostMovedBytes) movedBytes += await shorten(keyspace, id, left)
+      // This is safe to repeat: it reads the keys again, and a lease that stays without keys expires.
+      const end = async (isRepeated: boolean) => {
+        if (isRepeated) keyspace = undefined
+        keyspace ??= (await findHealthyEndpoint(context, cluster)).keyspace(signal)
+        const left = Math.ceil(seconds - (Date.now() - Date.parse(stoppedAt)) / 1000)
+        if (left <= 0) {
+          await keyspace.revokeLease(id)
+          revoked++
+        } else if (movedBytes < mostMovedBytes) movedBytes += await shorten(keyspace, id, left)
+      }
+      await repeatPatiently(end, { timeouts, signal, mayPass })
     }
     return { revoked }
   },
@@ -40,11 +52,11 @@ export const leasesEnd = defineAction({
 
 /** Returns the size of the keys that it moved. A key that a client has written meanwhile is left alone. */
 async function shorten(keyspace: Keyspace, id: string, seconds: number): Promise<number> {
-  const read = await collect(inOrder(await keyspace.leaseKeys(id), 16, (key) => keyspace.get(key, 0)))
+  const read = await keyspace.getEach(await keyspace.leaseKeys(id))
   const keys = read.flatMap((one) => (one?.lease === id ? one : []))
   const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
-  if (bytes === 0 || bytes > mostMovedBytes) return bytes
-  const lease = await keyspace.grantLease(seconds)
+  if (bytes > mostMovedBytes) return bytes
+  const lease = keys.length === 0 ? id : await keyspace.grantLease(seconds)
   await writeAll(
     keyspace,
     keys.map(({ key, value, modRevision }) => ({ key, value, lease, ifAt: modRevision })),

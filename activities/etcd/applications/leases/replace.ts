@@ -1,10 +1,11 @@
 import { z } from 'zod'
 import { collect, inOrder } from '../../../common/in-order.ts'
 import { allKeys, type Keyspace, noLease } from '../../access/client/keyspace.ts'
+import type { GrantedLeases } from '../../access/temporary/granted-leases.ts'
 import { holdWrites, type KnownServers, unplacedHosts } from '../patroni/hold.ts'
 import { findPatroni, patroniPrefixOf } from '../patroni/state.ts'
 import { censusOf } from './census.ts'
-import { rewrite, writeAll } from './rewrite.ts'
+import { forEachLease, rewrite, writeAll } from './rewrite.ts'
 
 /**
  * Moves the leased keys in a temporary etcd to new leases, whose IDs no client has. Leases keep expiring meanwhile, so
@@ -26,12 +27,11 @@ export type LeasedData = Awaited<ReturnType<typeof readLeasedData>>
 /** `startedMs` is a time before etcd started. */
 export async function readLeasedData(
   keyspace: Keyspace,
+  granted: GrantedLeases,
   revision: number,
   startedMs: number,
   known: KnownServers,
 ) {
-  const ttlOf = async (id: string) => [id, await keyspace.leaseSeconds(id)] as const
-  const granted = new Map(await collect(inOrder(await keyspace.leases(), 32, ttlOf)))
   // A lease that has already expired cannot have been longer than this.
   const expiredSeconds = Math.ceil((Date.now() - startedMs) / 1000)
   const leased: { readonly key: Buffer; readonly seconds: number }[] = []
@@ -93,6 +93,6 @@ export async function replaceLeases(keyspace: Keyspace, data: LeasedData, leastS
     await rewrite(keyspace, keys, { revision, lease: () => id })
     leases.push({ id, seconds })
   }
-  await collect(inOrder(data.leases, 64, (id) => keyspace.revokeLease(id)))
+  await forEachLease(data.leases, (id) => keyspace.revokeLease(id))
   return { leases: leases.toReversed().slice(0, mostListed), intactUntilMs }
 }

@@ -19,7 +19,7 @@ import { EtcdError } from '../../access/client/errors.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
 import { programsInstalled, roomForScratch } from './preconditions.ts'
 import { replay, type Replayed } from './replay.ts'
-import { scratchLimitMs, withScratchEtcd } from '../../access/temporary/scratch.ts'
+import { scratchLimitMs, withRestartedScratchEtcd } from '../../access/temporary/scratch.ts'
 import { checkAsPrecondition } from '../../../common/answer-of.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { receivedDirectory } from '../../access/host/places.ts'
@@ -138,17 +138,18 @@ const everyKey = Buffer.alloc(0)
 /** Applies the changes. Returns undefined if a lease expired before the data was saved. */
 async function apply(context: ActionContext, cluster: Cluster, asked: Applying, leastSeconds: number) {
   const { orEarlier } = asked
-  let { point } = asked
   const { signal } = context
   const request = { ...asked, cluster, result: resultOf(asked, context) }
-  return withScratchEtcd(context, request, async (scratch) => {
+  return withRestartedScratchEtcd(context, request, async (scratch) => {
+    let { point } = asked
     const { endpoint } = scratch
     // A snapshot includes any alarms that were active when it was taken.
     for (const alarm of await endpoint.alarms({ signal })) await endpoint.disarm(alarm, { signal })
     const from = revisionOf({ revision: point.snapshotRevision })
-    const count = () => endpoint.count(everyKey, 0, { signal, timeoutMs: 60_000 })
+    const count = () => endpoint.count(everyKey, 0, { signal, timeoutMs: scratchLimitMs })
     const replayed = await replay({
       keyspace: endpoint.keyspace(signal),
+      granted: await scratch.readLeases(),
       from,
       changes: changesOf(context, cluster, point, { orEarlier, onFault: (reached) => (point = reached) }),
       leastSeconds,

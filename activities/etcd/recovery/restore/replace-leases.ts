@@ -23,7 +23,12 @@ import { type KnownServers, knownServers } from '../../applications/patroni/hold
 import { dataLoss, loss } from './data-loss.ts'
 import { programsInstalled, roomForScratch, runbookForLoss } from './preconditions.ts'
 import { editedDirectory } from './received-copies.ts'
-import { type ScratchEtcd, scratchLimitMs, withScratchEtcd } from '../../access/temporary/scratch.ts'
+import {
+  type ScratchEtcd,
+  scratchLimitMs,
+  withRestartedScratchEtcd,
+  withScratchEtcd,
+} from '../../access/temporary/scratch.ts'
 import { spread } from './snapshot-distribute.ts'
 import { memberData, survivorStopped } from './survivor-preconditions.ts'
 import { receivedDirectory } from '../../access/host/places.ts'
@@ -161,7 +166,7 @@ function edit(
   const cluster = clusterNamed(context.inventory, asked.cluster)
   const result = `${editedDirectory(context.host(asked.host), context)}/${file}`
   context.progress({ text: 'starting a temporary etcd' })
-  return withScratchEtcd(context, { ...asked, cluster, result }, async (scratch) => {
+  return withRestartedScratchEtcd(context, { ...asked, cluster, result }, async (scratch) => {
     const data = await readData(scratch, context, asked.revision, known)
     const isEmpty = data.leases.length + data.leased.length + data.patroni.length === 0
     if (isEmpty || asked.hosts.length === 0)
@@ -173,17 +178,18 @@ function edit(
 }
 
 export async function readData(
-  { endpoint, startedMs }: ScratchEtcd,
+  scratch: ScratchEtcd,
   context: ActionContext,
   revision: number,
   known: KnownServers,
 ) {
   context.progress({ text: 'finding the leased keys' })
   // etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
-  const [keyspace, first] = [endpoint.keyspace(context.signal), Math.max(1, revision)]
+  const [keyspace, first] = [scratch.endpoint.keyspace(context.signal), Math.max(1, revision)]
   // etcdutl reports the last stored revision, which is too low if a compaction has removed a final deletion.
   const isCompacted = (await etcdErrorOf(keyspace.get(Buffer.from([0]), first)))?.code === 'compacted'
-  return readLeasedData(keyspace, isCompacted ? (await keyspace.now()).revision : first, startedMs, known)
+  const start = isCompacted ? (await keyspace.now()).revision : first
+  return readLeasedData(keyspace, await scratch.readLeases(), start, scratch.startedMs, known)
 }
 
 /** A database that has grown by more than this is defragmented, so that it still fits its quota. */

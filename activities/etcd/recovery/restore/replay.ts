@@ -1,7 +1,7 @@
-import { collect, inOrder } from '../../../common/in-order.ts'
 import type { SegmentContent } from '../../backup/continuous/piece.ts'
 import { allKeys, type Keyspace, type KeyWrite, noLease } from '../../access/client/keyspace.ts'
-import { rewrite, writeAll } from '../../applications/leases/rewrite.ts'
+import type { GrantedLeases } from '../../access/temporary/granted-leases.ts'
+import { forEachLease, rewrite, writeAll } from '../../applications/leases/rewrite.ts'
 
 /**
  * Advances a temporary etcd from its snapshot's revision to a later one. A lease that expired during the replay would
@@ -11,6 +11,8 @@ import { rewrite, writeAll } from '../../applications/leases/rewrite.ts'
 
 export interface Replaying {
   readonly keyspace: Keyspace
+  /** The leases of the snapshot. */
+  readonly granted: GrantedLeases
   /** The revision of the snapshot. */
   readonly from: number
   readonly changes: AsyncIterable<SegmentContent>
@@ -31,9 +33,7 @@ const batchBytes = 32 * 2 ** 20
 /** Returns the expected number of keys, and some of the most recently written keys in base64. */
 export async function replay(replaying: Replaying) {
   const { keyspace, from, changes, leastSeconds, onProgress, count } = replaying
-  const seconds = new Map<string, number>()
-  const learn = async (id: string) => seconds.set(id, (await keyspace.leaseSeconds(id)) ?? 0)
-  await collect(inOrder(await keyspace.leases(), 16, learn))
+  const seconds = new Map(replaying.granted)
   /** The lease of each key that has one. */
   const leased = new Map<string, string>()
   for await (const { key, lease } of keyspace.list(allKeys, from))
@@ -80,7 +80,7 @@ async function attachLeases(
     const entries = [...leased].filter(([, id]) => isLong(id) === long)
     const ids = new Set(entries.map(([, id]) => id))
     const renew = (id: string) => keyspace.revokeLease(id).then(() => keyspace.grantLease(secondsOf(id), id))
-    await collect(inOrder(ids, 16, renew))
+    await forEachLease([...ids], renew)
     const keys = entries.map(([key]) => key)
     await rewrite(keyspace, keys, { revision, lease: (key) => leased.get(key) ?? noLease })
   }

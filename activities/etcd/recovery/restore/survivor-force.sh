@@ -32,7 +32,8 @@ throwaway_report
 echo mended
 # A NOSPACE alarm would keep the member unhealthy and stop other members from joining. etcd raises the alarm again if
 # the database is still full.
-if ctl alarm list | grep -q NOSPACE; then
+ctl_read alarm list || fail 'the temporary etcd did not list its alarms'
+if printf %s "$answer" | grep -q NOSPACE; then
   { ctl --command-timeout=30m defrag >&2 && ctl alarm disarm >&2; } || fail 'the NOSPACE alarm could not be disarmed'
 fi
 ctl member update "$id" --peer-urls="$peer" >&2 || fail "the peer URL could not be set to $peer"
