@@ -53,6 +53,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   ['run.cancelAsked', { entry: {} }, 'an unknown user cancelled the run'],
   ['run.planned', { plan: 'ab'.repeat(32), fingerprint: {} }, 'the run is executing plan abababababab'],
   ['run.measured', { availability: {} }, `the cluster's availability was measured`],
+  ['recovery.decided', { decision: {} }, 'the source and the loss of the recovery were determined'],
   ['action.begun', { effect: 'disrupt', with: {}, undo: false }, 'etcd.remove: started (disrupt)'],
   [
     'action.begun',

@@ -91,6 +91,52 @@ describe('the report on a restore', () => {
   })
 })
 
+describe('the report on a recovery that recorded its decision', () => {
+  const hosts = [{ host: 'h1', member: 'etcd-1', reachable: true }]
+  const decision = (source: Record<string, Json>, loss: Json) => ({
+    ...{ quorate: 'recovery/1', situation: 'down', givenUp: [], members: {}, leases: 'replaced', loss },
+    source: { host: 'h1', path: '/d', evidence: 'verified', revision: 100, isContinuous: true, ...source },
+  })
+  function linesOf(...decisions: readonly Json[]) {
+    const { recovery } = reportOf((story) => {
+      const tell = (name: string, output: Json) =>
+        action(story, { step: name, action: name }, 'read', () => output)
+      tell('recover.survey', { lost: true, verdict: 'yes', hosts })
+      for (const one of decisions) story.tell('recovery.decided', {}, { decision: one })
+      tell('etcd.restore', {})
+    }, 'done')
+    return recovery ? recoveryLines(recovery).join('\n') : ''
+  }
+  const unknown = { kind: 'unknown', why: 'Nobody knows.' }
+
+  test.each<[string, Json, RegExp]>([
+    [
+      'a survivor',
+      decision({ kind: 'survivor', member: 'etcd-1' }, { kind: 'exact', count: 3 }),
+      /the data of survivor etcd-1 on h1, revision 100.*Lost: 3 log entries, after revision 100/s,
+    ],
+    [
+      'a database without a log',
+      decision({ kind: 'database' }, { kind: 'atLeast', count: 5, why: 'A log is gone.' }),
+      /the database of h1:\/d, revision 100.*at least 5 revisions, after revision 100.*A log is gone/s,
+    ],
+    [
+      "another cluster's backup, whose revision does not bound the loss",
+      decision({ kind: 'backup', cluster: 'prod', isContinuous: false }, unknown),
+      /the snapshot h1:\/d of the cluster prod.*Lost: an unknown number of writes(?!, after revision)/s,
+    ],
+  ])('names %s', (_, decided, expected) => expect(linesOf(decided)).toMatch(expected))
+
+  test('uses the last decision before the restore', () => {
+    const lines = linesOf(
+      decision({ kind: 'survivor' }, { kind: 'none' }),
+      decision({ kind: 'database' }, unknown),
+    )
+    expect(lines).toMatch(/the database of.*Nobody knows/s)
+    expect(lines).not.toContain(revivedLeases)
+  })
+})
+
 test('without events there is no report', () => {
   expect(reportBuilder().report()).toBeUndefined()
 })

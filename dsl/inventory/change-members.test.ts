@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
-import { addMember, removeMember, returnHost } from './change-members.ts'
+import { parse } from 'yaml'
+import { addMember, removeMember, replaceMember, returnHost } from './change-members.ts'
 import type { Edited } from './inventory-edit.ts'
 
 const flow = `hosts: { h1: { address: a }, h2: { address: b }, h3: { address: c }, "4": { address: d } }
@@ -135,4 +136,42 @@ test('a host under leftOut can become a spare, or have a member again', () => {
   expect(back(back(left))).toBe(back(left))
   expect(back(block)).toBe(block)
   expect(add(left, 'm2', 'h2')).toMatch(/leftOut: \[\]\n {4}members:\n {6}m1: h1.*\n {6}m2: h2\n/)
+})
+
+const sole = block.replace('      m2: h2\n', '')
+const replace = (text: string, member: string, host = 'h3') =>
+  textOf(
+    replaceMember(
+      text,
+      { cluster: 'demo', member: 'm1', keepHost: false, formerId: 'c1a5' },
+      { member, host },
+    ),
+  )
+
+test.each([
+  ['under its name', block, 'm1', { m1: 'h3', m2: 'h2' }],
+  ['under another name', block, 'm3', { m2: 'h2', m3: 'h3' }],
+  ['in braces', flow, 'm1', { m1: 'h3', m2: 'h2' }],
+  ['as the only member', sole, 'm1', { m1: 'h3' }],
+  ['as the only member, under another name', sole, 'm3', { m3: 'h3' }],
+])('a member is replaced %s, and a repeated edit changes nothing', (_, text, member, members) => {
+  const edited = replace(text, member)
+  const { demo } = parse(edited).clusters
+  expect(demo.members).toEqual(members)
+  expect(demo).toMatchObject({ spares: ['4'], leftOut: ['h1'], formerIds: ['c1a5'] })
+  expect(replace(edited, member)).toBe(edited)
+})
+
+test.each([
+  ['m1', 'h2', /"h2"/],
+  ['m3', 'h2', /"h2" already has member "m2"/],
+  ['m3', 'h9', /no host "h9"/],
+  ['m2', 'h3', /already on host "h2"/],
+])('a replacement by %s on %s is refused', (member, host, why) => {
+  expect(
+    replaceMember(block, { cluster: 'demo', member: 'm1', keepHost: false }, { member, host }),
+  ).toMatchObject({
+    ok: false,
+    message: expect.stringMatching(why),
+  })
 })
