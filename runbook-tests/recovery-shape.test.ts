@@ -37,9 +37,11 @@ async function played(name: string, inputs: Readonly<Record<string, string | boo
   return { calls, questions: waits.filter(({ approval }) => approval) }
 }
 
-test('apart from its parts, etcd-recover calls only etcd-after-change', async () => {
+test('apart from its parts, etcd-recover calls no other recovery', async () => {
   const calls = everyStep((await programOf('etcd-recover')).steps).filter((step) => step.kind === 'call')
-  expect(calls.filter(({ part }) => !part).map(({ call }) => call)).toEqual(['etcd-after-change'])
+  expect(new Set(calls.filter(({ part }) => !part).map(({ call }) => call))).toEqual(
+    new Set(['etcd-stop-cluster', 'etcd-force-stop', 'etcd-add-member', 'etcd-after-change']),
+  )
 })
 
 test.each([

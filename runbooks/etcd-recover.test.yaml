@@ -5,29 +5,43 @@ given:
   # A three-member cluster that has lost quorum. Two members still have their data.
   recover.survey:
     lost: true
-    why: ''
-    summary: Two of three members do not run.
-    recommend: start
-    because: Enough members have their data.
+    why: Two of three members do not run.
+    diagnosis: { method: start, text: Enough members have their data. }
     clusterId: c1a5
-    knownRevision: 1200
+    voters: 3
     hosts:
-      - { host: host-1, member: etcd-1, readable: true, clusterId: c1a5, data: there, reachable: true }
-      - { host: host-2, member: etcd-2, readable: true, clusterId: c1a5, data: there, reachable: true }
-      - { host: host-3, member: '', readable: false, clusterId: '', data: none, reachable: false }
-    mendFirst: ''
+      - { host: host-1, member: etcd-1, clusterId: c1a5, data: there, reachable: true, service: stopped }
+      - { host: host-2, member: etcd-2, clusterId: c1a5, data: there, reachable: true, service: stopped }
+      - { host: host-3, member: etcd-3, data: unknown, reachable: false }
     startable: [host-1, host-2]
-    survivor: { possible: true, host: host-1, loses: what was never written on host-1 }
-    snapshot: { possible: true, host: host-9, path: /backups/b1, loses: what was written after the snapshot }
-    # Fields that the restore steps read.
-    owner: etcd:etcd
-    knownIndex: 150
-    whyRevisionUnknown: ''
-    whyIndexUnknown: ''
-    differ: ''
-    backups: []
-    newestBackup: { host: host-9, path: /backups/b1, clusterId: c1a5, revision: 100 }
-    byHost: { host-1: { member: etcd-1, memberId: a1, index: 150, commit: 150, revision: 100 } }
+    copies:
+      - kind: survivor
+        host: host-1
+        standing: candidate
+        evidence: read
+        clusterId: c1a5
+        memberId: a1
+        revision: 100
+        log: { term: 2, index: 150, commit: 150 }
+        versus: { host-2: contains, 'host-9:/backups/b1': related }
+      - kind: survivor
+        host: host-2
+        standing: candidate
+        evidence: read
+        clusterId: c1a5
+        memberId: a1
+        revision: 100
+        log: { term: 2, index: 150, commit: 150 }
+        versus: { host-1: contains, 'host-9:/backups/b1': related }
+      - kind: backup
+        host: host-9
+        path: /backups/b1
+        standing: candidate
+        evidence: read
+        clusterId: c1a5
+        revision: 100
+        takenAt: '2026-01-01T00:00:00Z'
+        versus: { host-1: related, host-2: related }
   recover.plan:
     seats: [{ member: etcd-1, host: host-1, model: host-1, moved: false }]
     hosts: [host-1]
@@ -36,12 +50,13 @@ given:
     initialCluster: one
     token: fresh
     at: { etcd-1: host-1 }
-  survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
+  survivor.try: { result: { kind: opened, memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db } }
   snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11, hashed: true }
-  snapshot.verify: { ok: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
+  snapshot.verify: { ok: true, own: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }
   recover.recheck: { problems: [], withData: [] }
+  etcd.restore.writes: { keys: [] }
 
 tests:
   - name: starts the members that have their data, once somebody has approved it
@@ -62,13 +77,9 @@ tests:
     decide: [{ reject: consent, by: ada, comment: host-3 comes back at nine }]
     expect: { end: failed, message: 'rejected by ada: host-3 comes back at nine', changes: [] }
 
-  - name: is for a cluster that has lost its quorum, and no other
-    given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: '' } }
-    expect: { end: failed, message: has not lost its quorum, calls: [survey] }
-
-  - name: says so when nothing is left
-    given: { recover.survey: { recommend: none, because: No data is left., unknown: [] } }
-    expect: { end: failed, message: no usable data or backup was found, changes: [] }
+  - name: a healthy cluster is left alone
+    given: { recover.survey: { lost: false, why: etcd-1 leads., diagnosis: { method: none } } }
+    expect: { end: failed, message: has not lost its quorum, calls: [survey, choice], notices: [] }
 
   - name: the members were started and do not serve
     given:
@@ -77,49 +88,46 @@ tests:
     expect:
       end: waiting
       message: cluster still has no quorum
-      waits: [consent, { at: gate-3, offers: [retry, abort], withheld: { rollback: nothing to roll back } }]
-
-  - name: does not call an unknown quorum alive or lost
-    given: { recover.survey: { lost: false, verdict: unknown, why: 'etcd-1 rejects requests.' } }
-    expect: { end: failed, message: Cannot determine whether demo has lost quorum, calls: [survey] }
+      waits: [consent, { at: quorum, offers: [retry, abort], withheld: { rollback: nothing to roll back } }]
 
   - name: a restore that would fail is refused before the question
     given:
-      recover.survey: { recommend: survivor }
+      recover.survey: { diagnosis: { method: restore } }
       recover.plan: { refused: There is no room on host-2. }
     expect: { end: failed, message: There is no room on host-2, waits: [], changes: [] }
 
   - name: restores from the survivor after one question, and tells people twice
     inputs: { acknowledgeUnreachable: [host-3] }
-    given: { recover.survey: { recommend: survivor }, etcd.inspect: { members: [{}] } }
+    given: { recover.survey: { diagnosis: { method: restore } }, etcd.inspect: { members: [{}] } }
     decide: [approve]
     expect:
       waits: [{ at: consent, message: '/Way: survivor.*off: host-3/' }]
       includes: [survivor.try: { host: host-1 }, etcd.restore: { acknowledgeUnreachable: [host-3] }]
+      never: [kubernetes.stop, service.stopServing]
       notices: [has lost quorum, '(method: survivor) finished: done']
-      outputs: { way: survivor, lost: what was never written on host-1 }
+      outputs: { way: survivor, source: host-1, lost: '' }
 
   - name: restores from the snapshot if a person chooses it, whatever is to be mended
     inputs: { way: snapshot }
-    given: { recover.survey: { mendFirst: The disk of host-1 is full. }, etcd.inspect: { members: [{}] } }
+    given: { recover.survey: { diagnosis: { method: none, text: A disk is full. } }, etcd.inspect: { members: [{}] } }
     decide: [approve]
     expect:
       includes: [snapshot.distribute: { host: host-9, path: /backups/b1 }, etcd.restore]
       never: [survivor.try]
-      outputs: { way: snapshot, lost: what was written after the snapshot }
+      outputs: { way: snapshot, source: 'host-9:/backups/b1' }
 
   - name: a snapshot is restored beside the data before the one question
     inputs: { way: snapshot }
     expect:
       end: waiting
-      waits: [{ at: restore/consent, message: '/Two of three.*restore all members from/' }]
+      waits: [{ at: consent, message: '/Two of three.*restore all members from/' }]
       changes: [snapshot.distribute, leases.replace, etcd.restore.stage]
 
   - name: so is a survivor's data, for which the survivor must stop
     inputs: { way: survivor }
     expect:
       end: waiting
-      waits: [{ at: restore/consent, message: The old members are stopped and fenced }]
+      waits: [{ at: consent, message: The old members are stopped and fenced }]
       includes: [service.stop, survivor.try, snapshot.distribute, etcd.restore.stage]
       never: [dir.setAside, etcd.restore]
 
@@ -127,6 +135,26 @@ tests:
     inputs: { way: survivor }
     decide: [reject]
     expect: { end: rolledBack, includes: [snapshot.discard, service.enable] }
+
+  - name: a failed step before the approval rolls back
+    inputs: { way: snapshot }
+    given: { etcd.restore.stage: { fails: The disk is full. } }
+    expect: { end: rolledBack, message: The disk is full., waits: [], never: [service.stop] }
+
+  - name: a failed step after the approval pauses the run, and a retry does not ask again
+    inputs: { way: snapshot, prepare: false }
+    given:
+      snapshot.verify: [refused: host-1 has no etcdutl., {}]
+      snapshot.distribute: { backups: [{ revision: 100, keys: 40 }] }
+      etcd.inspect: { members: [{}] }
+    decide: [approve, retry]
+    expect: { waits: [consent, { at: snapshot, failure: host-1 has no etcdutl. }], includes: [etcd.restore] }
+
+  - name: a quorum that returns after the approval still rolls back
+    inputs: { way: survivor, prepare: false }
+    given: { recover.survey: [{}, { lost: false, why: etcd-2 leads. }] }
+    decide: [approve]
+    expect: { end: rolledBack, message: may have quorum again, includes: [service.enable], never: [survivor.try] }
 
   - name: with prepare=false, the survivor is left alone until approval
     inputs: { way: survivor, prepare: false }
@@ -148,20 +176,113 @@ tests:
     expect: { end: aborted, notices: [has lost quorum, 'finished: aborted'] }
 
   - name: another problem is mended first
-    given: { recover.survey: { mendFirst: The disk of host-1 is full. } }
-    expect: { end: failed, message: The disk of host-1 is full., notices: [has lost quorum], changes: [] }
+    given: { recover.survey: { diagnosis: { method: none, text: A disk is full. } } }
+    expect: { end: failed, message: A disk is full., notices: [has lost quorum], changes: [] }
 
-  - name: a start needs data
-    inputs: { way: start }
-    given: { recover.survey: { hosts: [] } }
-    expect: { end: failed, message: No stopped member has data, changes: [] }
+  - name: a member that keeps restarting without data is fenced before the others start
+    given:
+      recover.survey:
+        hosts:
+          - { host: host-1, member: etcd-1, clusterId: c1a5, data: there, reachable: true }
+          - { host: host-3, member: etcd-3, data: none, reachable: true, service: restarting }
+    decide: [approve]
+    expect: { includes: [service.disable: { host: host-3 }, service.startTogether] }
 
-  - name: so does a survivor
+  - name: data that an interrupted restore set aside is put back and started
+    given:
+      recover.survey:
+        diagnosis: { method: restore }
+        voters: 1
+        hosts: [{ host: host-1, member: etcd-1, data: none, reachable: true, fenced: true }]
+        startable: []
+        setAside: [{ host: host-1, path: /old }]
+        copies: [{ kind: survivor, host: host-1, path: /old, aside: { log: /old/wal }, standing: candidate }]
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: move back the data that an interrupted restore set aside on host-1 }]
+      changes:
+        - dir.restore: { host: host-1, path: /old }
+        - service.enable: { host: host-1 }
+        - service.startTogether: { hosts: [host-1] }
+
+  - name: a database without a log is restored as a snapshot
+    given:
+      recover.survey:
+        diagnosis: { method: restore }
+        copies: [{ kind: database, host: host-1, path: /d, standing: candidate, evidence: read, revision: 100 }]
+      snapshot.distribute: { hashed: false }
+      etcd.inspect: { members: [{}] }
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: which has no usable log }]
+      includes: [snapshot.distribute: { host: host-1, path: /d/member/snap/db }, leases.replace, etcd.restore]
+      never: [survivor.try]
+
+  - name: so is the database of a survivor whose log etcd rejects
     inputs: { way: survivor }
-    given: { recover.survey: { hosts: [] } }
-    expect: { end: failed, message: what was never written on host-1, changes: [] }
+    given: { survivor.try: { result: { kind: rejected, why: The log is too short. } } }
+    expect:
+      end: waiting
+      message: which has no usable log
+      includes: [survivor.try, snapshot.distribute: { host: host-1, path: /member/snap/db }]
 
-  - name: a snapshot must be sound
+  - name: copies that have diverged are left for a person to choose from
+    given:
+      recover.survey:
+        diagnosis: { method: restore }
+        copies:
+          - { kind: survivor, host: host-1, standing: candidate, revision: 100, versus: { host-2: lacks } }
+          - { kind: survivor, host: host-2, standing: candidate, revision: 90, versus: { host-1: lacks } }
+    expect: { end: failed, code: source-undecided, message: '/host=host-1.*host=host-2/', changes: [] }
+
+  - name: a cluster that serves the wrong data is backed up and stopped after the approval, and then replaced
+    given:
+      recover.survey:
+        lost: false
+        hasLostWrites: true
+        diagnosis: { method: restore, text: demo has lost writes. }
+        copies:
+          - { kind: survivor, host: host-1, standing: served, revision: 5 }
+          - { kind: backup, host: host-9, path: /b1, standing: candidate, revision: 100, takenAt: noon }
+      etcd.survey:
+        summary: demo has lost writes
+        advice: [Restore it.]
+        hosts: [{ host: host-1, member: etcd-1, reachable: true, service: running, leftOut: false }]
+        history: { copies: [] }
+      timeline.begin: { beganAt: '' }
+      service.stopServing: { backups: ['host-1:/wrong'] }
+      etcd.inspect: { members: [{}] }
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: '/is serving the wrong data.*back up and stop every cluster/' }]
+      includes: [etcd.restore.stage, recover.recheck, service.stopServing, dir.setAside, etcd.restore]
+      notices: ['(method: snapshot) finished: done']
+
+  - name: a control plane stops during a restore, and a host of it that cannot be reached is only reported
     inputs: { way: snapshot }
-    given: { recover.survey: { snapshot: { possible: false, loses: There is no sound backup. } } }
-    expect: { end: failed, message: There is no sound backup., changes: [] }
+    given:
+      recover.survey: { controlPlane: { planes: [host-1], kubelets: [host-1], unreachable: [api-1] } }
+      etcd.inspect: { members: [{}] }
+      haproxy.backends: { fails: api-1 does not answer. }
+      kubernetes.inspect: { hosts: [{ host: host-1, ready: true, runs: [kube-apiserver], waits: [] }] }
+      kubernetes.pods: { pods: [], nodes: [], unknown: [] }
+      kubernetes.lost: { objects: [], more: 0, from: '', why: '', revived: [], moreRevived: 0 }
+      kubernetes.pods.unknown: { pods: [], nodes: [], why: '' }
+    decide: [approve]
+    expect:
+      includes: [kubernetes.stop: { host: host-1 }, etcd.restore, kubernetes.start: { host: host-1 }]
+      never: [kubernetes.stop: { host: api-1 }, kubernetes.start: { host: api-1 }]
+      outputs: { notKnown: ['More may have been lost: the data on api-1 could not be read.'] }
+
+  - name: a start leaves a running control plane alone
+    given: { recover.survey: { controlPlane: { planes: [host-1], kubelets: [host-1] } } }
+    decide: [approve]
+    expect: { never: [kubernetes.stop, kubernetes.start, kubernetes.kubelet.restart] }
+
+  - name: a backup that was too large for the first survey is read while the question is open
+    inputs: { way: snapshot }
+    given: { recover.survey: [{ partial: true }, {}] }
+    expect:
+      end: waiting
+      includes: [recover.survey: { defer: all }, resurvey, snapshot.distribute]
+      never: [service.stop]

@@ -5,25 +5,34 @@ given:
   # etcd-1 is still running and has the longest log, etcd-2 is stopped, and host-3 is gone.
   recover.survey:
     lost: true
-    recommend: survivor
+    diagnosis: { method: restore }
     clusterId: c1a5
     owner: etcd:etcd
-    knownRevision: 100
-    knownIndex: 150
-    whyRevisionUnknown: ''
-    whyIndexUnknown: ''
-    differ: ''
-    backups: []
-    newestBackup: { clusterId: c1a5, revision: 80 }
-    survivor: { possible: true, host: host-1 }
+    voters: 3
+    unreachable: [host-3]
     hosts:
       - { host: host-1, member: etcd-1, reachable: true, service: running, data: there }
       - { host: host-2, member: etcd-2, reachable: true, service: stopped, data: there }
       - { host: host-3, member: etcd-3, reachable: false, service: unknown, data: unknown }
-    byHost:
-      host-1: { member: etcd-1, memberId: a1, data: there, term: 2, index: 150, commit: 150, revision: 100 }
-      host-2:
-        { member: etcd-2, memberId: a1, data: there, term: 2, index: 140, commit: 137, revision: 70, readable: true }
+    copies:
+      - kind: survivor
+        host: host-1
+        standing: candidate
+        evidence: read
+        clusterId: c1a5
+        memberId: a1
+        revision: 100
+        log: { term: 2, index: 150, commit: 150 }
+        versus: { host-2: contains }
+      - kind: survivor
+        host: host-2
+        standing: candidate
+        evidence: read
+        clusterId: c1a5
+        memberId: a1
+        revision: 70
+        log: { term: 2, index: 140, commit: 137 }
+        versus: { host-1: lacks }
   recover.plan:
     seats:
       - { member: etcd-1, former: etcd-1, host: host-1, model: host-1, moved: false }
@@ -34,10 +43,10 @@ given:
     initialCluster: both
     token: fresh
     at: { etcd-1: host-1, etcd-2: host-2 }
-  survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
+  survivor.try: { result: { kind: opened, memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db } }
   survivor.force: { revision: 100, keys: 40, peerUrls: ['http://host-1:2380'], kept: /var/lib/etcd.kept }
   snapshot.distribute: { paths: { host-1: /tmp/s1, host-2: /tmp/s2 }, sha256: aa11 }
-  snapshot.verify: { ok: true, revision: 100, storageVersion: 3.6.0 }
+  snapshot.verify: { ok: true, own: true, revision: 100, storageVersion: 3.6.0 }
   etcd.inspect: { members: [{}, {}] }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }
@@ -85,21 +94,35 @@ tests:
     given: { etcd.inspect: [{ members: [{}] }, { members: [{}] }, {}], etcd.backup: { fails: host-9 is down. } }
     expect: { notices: [host-9 is down., host-9 is down.] }
 
-  - name: a named host is used although its log is shorter and a backup is newer
-    inputs: { host: host-2 }
-    given: { recover.survey: { whyIndexUnknown: host-3 does not answer. }, survivor.try: { revision: 70 } }
-    expect: { outputs: { survivor: etcd-2, entriesLost: -1, entriesDropped: 3 } }
-
-  - name: the question says what is lost, and a rollback starts only what ran
+  - name: a named host is used although its log is shorter, and the question says what is lost
     inputs: { host: host-2, approved: false }
+    given:
+      recover.survey:
+        named:
+          kind: survivor
+          host: host-2
+          standing: candidate
+          evidence: read
+          clusterId: c1a5
+          memberId: a1
+          revision: 70
+          log: { term: 2, index: 140, commit: 137 }
+          versus: { host-1: lacks }
+      survivor.try: { result: { kind: opened, memberId: a1, revision: 70, keys: 40, path: /tmp/copy.db } }
+    decide: [approve]
+    expect:
+      waits:
+        - at: consent
+          message: '/etcd-2 on host-2.*left for etcd-3.*at least 30 log entries.*The last 3 entries.*off: host-3/'
+      outputs: { survivor: etcd-2, entriesLost: 10, entriesDropped: 3 }
+
+  - name: a rollback starts only what ran
+    inputs: { approved: false }
     decide: [rollback]
     expect:
       end: rolledBack
-      waits:
-        - at: consent
-          message: '/etcd-2 on host-2.*left for etcd-3.*10 entries of another log.*The last 3 entries.*off: host-3/'
       includes:
-        - snapshot.discard: { hosts: [host-2], survivor: true }
+        - snapshot.discard: { hosts: [host-1], survivor: true }
         - service.enable: { host: host-1 }
         - service.start: { host: host-1, acknowledgeUnreachable: [host-3] }
       never: [service.start: { host: host-2 }, dir.setAside]
@@ -132,34 +155,30 @@ tests:
       includes: [service.enable: { host: host-1 }]
       never: [service.enable: { host: host-2 }]
 
-  - name: a person chooses between data that differs, even if the loss was approved
-    given: { recover.survey: { differ: etcd-1 and etcd-2 differ. } }
-    expect: { end: waiting, message: etcd-1 and etcd-2 differ., never: [survivor.try] }
-
-  - name: an unknown quorum is refused
-    given: { recover.survey: { lost: false, verdict: unknown, why: etcd-1 rejects requests. } }
-    expect: { end: failed, message: Cannot determine whether demo has lost quorum, changes: [] }
+  - name: data that turns out to have diverged is not ranked, even if the loss was approved
+    given:
+      recover.survey:
+        - {}
+        - copies:
+            - { kind: survivor, host: host-1, standing: candidate, revision: 100, versus: { host-2: lacks } }
+            - { kind: survivor, host: host-2, standing: candidate, revision: 70, versus: { host-1: lacks } }
+    expect: { end: rolledBack, code: source-undecided, never: [survivor.try] }
 
   - name: a quorum that lives is refused
-    given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: Use etcd-inspect. } }
+    given: { recover.survey: { lost: false, why: etcd-1 leads. } }
     expect: { end: failed, message: has not lost its quorum, changes: [] }
 
-  - name: it needs data
-    given: { recover.survey: { hosts: [] } }
-    expect: { end: failed, message: Use etcd-restore-snapshot, changes: [] }
-
-  - name: a named host must have the data of a member
-    inputs: { host: host-3 }
-    expect: { end: failed, message: host-3 has no member data, changes: [] }
-
   - name: if no data can be used after the stop, the fences come down again
-    given: { recover.survey: [{}, { survivor: { possible: false, loses: Every log is damaged. } }] }
-    expect: { end: rolledBack, message: Every log is damaged., never: [survivor.try] }
+    given: { recover.survey: [{}, { copies: [], hosts: [{ host: host-1, why: Its log is damaged. }] }] }
+    expect: { end: rolledBack, message: Its log is damaged., includes: [service.enable], never: [survivor.try] }
 
   - name: and so they do if the named data cannot be read
     inputs: { host: host-2 }
-    given: { recover.survey: [{}, { byHost: { host-2: { readable: false, why: Its log is damaged. } } }] }
-    expect: { end: rolledBack, message: Its log is damaged., never: [survivor.try] }
+    given:
+      recover.survey:
+        - named: { kind: survivor, host: host-2, standing: candidate, evidence: claimed }
+        - hosts: [{ host: host-2, why: Its log is damaged. }]
+    expect: { end: rolledBack, message: Its log is damaged., includes: [service.enable], never: [survivor.try] }
 
   - name: or if a host that was off is back with its data
     given:
@@ -167,20 +186,32 @@ tests:
     expect: { end: rolledBack, message: host-3 can be reached again, never: [survivor.try] }
 
   - name: a copy that starts with less than the original is not used
-    given: { survivor.try: { revision: 99 } }
+    given: { survivor.try: { result: { kind: opened, memberId: a1, revision: 99 } } }
     expect: { end: waiting, message: Do not use this copy, never: [snapshot.distribute] }
 
-  - name: data that is older than a backup is not used
-    given: { recover.survey: { newestBackup: { clusterId: c1a5, revision: 101 } } }
-    expect: { end: waiting, message: The newest valid backup is at revision 101, never: [snapshot.distribute] }
-
-  - name: a survivor that was running is compared with the continuous backup
+  - name: a backup that turns out to be newer than the survivor is not passed over
     given:
       recover.survey:
-        - survivor: { revision: 0 }
-          snapshot: { possible: true, revision: 130 }
-          newestBackup: { clusterId: c1a5, revision: 90 }
-        - newestBackup: { clusterId: c1a5, revision: 90 }
+        - {}
+        - copies:
+            - kind: survivor
+              host: host-1
+              standing: candidate
+              evidence: read
+              clusterId: c1a5
+              memberId: a1
+              revision: 100
+              log: { term: 2, index: 150, commit: 150 }
+              versus: { 'host-9:/backups/b1': related }
+            - kind: backup
+              host: host-9
+              path: /backups/b1
+              standing: candidate
+              evidence: read
+              clusterId: c1a5
+              revision: 130
+              takenAt: '2026-01-01T00:00:00Z'
+              versus: { host-1: related }
     expect: { end: waiting, message: The newest valid backup is at revision 130, never: [snapshot.distribute] }
 
   - name: a refusal to force the data is rolled back

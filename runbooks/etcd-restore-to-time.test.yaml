@@ -10,7 +10,6 @@ given:
       - { host: host-2, member: etcd-2, reachable: true, service: running, data: there }
       - { host: host-3, member: etcd-3, reachable: true, service: running, data: there }
   etcd.inspect: { clusterId: c1a5, revision: 1000000100, members: [{}] }
-  kubernetes.inspect: { planes: [], obstacles: [] }
   recover.plan:
     seats: [{ member: etcd-1, host: host-1, model: host-1 }]
     hosts: [host-1]
@@ -27,10 +26,11 @@ given:
       text: That state.,
       ownership: own,
       wholeUntil: '',
+      takenAt: '2025-12-31T00:00:00Z',
     }
   snapshot.distribute:
-    { paths: { host-1: /tmp/s1 }, sha256: aa11, backups: [{ sha256: aa11, revision: 150, keys: 40 }] }
-  snapshot.verify: { ok: true, revision: 100, storageVersion: 3.6.0 }
+    { paths: { host-1: /tmp/s1 }, sha256: aa11, backups: [{ sha256: aa11, revision: 150, keys: 40 }], hashed: true }
+  snapshot.verify: { ok: true, own: true, revision: 100, storageVersion: 3.6.0 }
   changes.apply: { path: /tmp/later, keys: 40, point: { path: '' }, refusesLogin: false }
   keys.since: { revision: 170, created: 3, changed: 2, older: 35, names: ['"a"'] }
   etcd.backup: { host: host-9, path: /backups/now, revision: 170 }
@@ -67,23 +67,16 @@ tests:
 
   - name: the control plane of Kubernetes stops meanwhile
     given:
-      kubernetes.inspect:
-        planes: [host-1]
-        kubelets: [host-1]
-        hosts: [{ host: host-1, ready: true }]
-        unreachable: []
-        apiServersReady: true
-        complete: true
-      kubernetes.pods: { pods: [], nodes: [] }
+      recover.survey: { controlPlane: { planes: [host-1], kubelets: [host-1] } }
+      kubernetes.inspect: { hosts: [{ host: host-1, ready: true, runs: [kube-apiserver], waits: [] }] }
+      kubernetes.pods: { pods: [], nodes: [], unknown: [] }
+      kubernetes.lost: { objects: [], more: 0, from: '', why: '', revived: [], moreRevived: 0 }
+      kubernetes.pods.unknown: { pods: [], nodes: [], why: '' }
     decide: [approve]
     expect:
       waits: [{ at: consent, message: control plane stops on host-1 }]
       includes:
         [service.stopTogether, kubernetes.stop, etcd.restore, kubernetes.start, kubernetes.lost: { revision: 150 }]
-
-  - name: so every host of it must be reached or confirmed
-    given: { kubernetes.inspect: { planes: [host-1], unreachable: [host-2] } }
-    expect: { end: failed, message: The control plane on host-2 cannot be stopped, changes: [] }
 
   - name: a no stops nothing
     decide: [reject]
@@ -102,7 +95,7 @@ tests:
     expect: { end: done }
 
   - name: without a quorum there is nothing to stop or to count
-    given: { recover.survey: { lost: true } }
+    given: { recover.survey: { lost: true }, parallel-2/before: { quorumLives: 'no' } }
     decide: [approve]
     expect: { never: [keys.since, service.stopTogether], outputs: { backupOfThePresent: '' } }
 
@@ -112,4 +105,4 @@ tests:
 
   - name: a cluster with a quorum and problems is repaired first
     given: { etcd.inspect: { members: [{}, {}, { healthy: false }] } }
-    expect: { end: failed, message: is not healthy, changes: [] }
+    expect: { end: failed, message: is unhealthy but may still have quorum, changes: [] }

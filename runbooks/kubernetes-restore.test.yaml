@@ -5,27 +5,31 @@ given:
   # Two of three control planes are gone, and the third has its data.
   recover.survey:
     lost: true
-    why: ''
-    summary: Two of three members do not run.
-    recommend: snapshot
-    because: The newest backup is newer than all data.
-    mendFirst: ''
+    why: Two of three members do not run.
+    diagnosis: { method: restore }
     clusterId: c1a5
-    hosts:
-      - { host: host-1, member: etcd-1, service: running, data: there, reachable: true }
-    survivor: { possible: true, host: host-1, loses: what was never written on host-1 }
-    snapshot: { possible: true, host: host-9, path: /backups/b1, loses: what was written after the snapshot }
-    unknown: []
-    knownRevision: 120
-    # Fields that the restore runbooks read.
-    owner: etcd:etcd
-    knownIndex: 150
-    whyRevisionUnknown: ''
-    whyIndexUnknown: ''
-    differ: ''
-    backups: []
-    newestBackup: { host: host-9, path: /backups/b1, clusterId: c1a5, revision: 100 }
-    byHost: { host-1: { member: etcd-1, memberId: a1, index: 150, commit: 150, revision: 100 } }
+    voters: 1
+    hosts: [{ host: host-1, member: etcd-1, service: running, data: there, reachable: true, answers: true }]
+    controlPlane: { planes: [host-1], kubelets: [host-1] }
+    copies:
+      - kind: survivor
+        host: host-1
+        standing: candidate
+        evidence: read
+        clusterId: c1a5
+        memberId: a1
+        revision: 90
+        log: { term: 2, index: 150, commit: 150 }
+        versus: { 'host-9:/backups/b1': related }
+      - kind: backup
+        host: host-9
+        path: /backups/b1
+        standing: candidate
+        evidence: read
+        clusterId: c1a5
+        revision: 100
+        takenAt: '2026-01-01T00:00:00Z'
+        versus: { host-1: related }
   recover.plan:
     seats: [{ member: etcd-1, host: host-1, model: host-1, moved: false }]
     hosts: [host-1]
@@ -34,21 +38,13 @@ given:
     initialCluster: one
     token: fresh
     at: { etcd-1: host-1 }
-  survivor.try: { memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db }
-  snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11 }
-  snapshot.verify: { ok: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
+  survivor.try: { result: { kind: opened, memberId: a1, clusterId: c1a5, revision: 100, keys: 40, path: /tmp/copy.db } }
+  snapshot.distribute: { paths: { host-1: /tmp/s1 }, sha256: aa11, hashed: true }
+  snapshot.verify: { ok: true, own: true, revision: 100, totalKey: 40, storageVersion: 3.6.0 }
   etcd.keys.count: { keys: 40 }
   etcd.backup: { host: host-9, path: /backups/b2 }
   etcd.inspect: { members: [{}] }
-  kubernetes.inspect:
-    hosts: [{ host: host-1, ready: true }]
-    planes: [host-1]
-    kubelets: [host-1]
-    unreachable: []
-    stopped: []
-    obstacles: []
-    apiServersReady: true
-    complete: true
+  kubernetes.inspect: { hosts: [{ host: host-1, ready: true, runs: [kube-apiserver], waits: [] }] }
   kubernetes.pods: { pods: [], nodes: [node-1], unknown: [] }
   kubernetes.lost: { objects: [], more: 0, from: '', why: No host has data., revived: [], moreRevived: 0 }
   kubernetes.pods.unknown: { pods: [], nodes: [node-9], why: '' }
@@ -61,7 +57,18 @@ tests:
 
   - name: the changes of the continuous backup are added first
     given:
-      recover.survey: { point: { path: /backups/b1, clusterId: c1a5, revision: 118 } }
+      recover.survey:
+        copies:
+          - kind: backup
+            host: host-9
+            path: /backups/b1
+            standing: candidate
+            evidence: read
+            clusterId: c1a5
+            revision: 118
+            takenAt: '2026-01-01T00:00:00Z'
+            versus: {}
+            point: { path: /backups/b1, clusterId: c1a5, revision: 118 }
       backup.point: { host: host-9, path: /backups/b1, changesPath: c, revision: 118, text: Whole until then. }
       changes.apply: { path: /tmp/later, keys: 40 }
     decide: [approve]
@@ -93,6 +100,7 @@ tests:
   - name: a named snapshot that is damaged is refused before the control plane stops
     inputs: { snapshotHost: host-1, snapshotPath: /backup/etcd.db }
     given:
+      recover.survey: { named: { kind: backup, host: host-1, path: /backup/etcd.db, evidence: claimed } }
       snapshot.verify: { ok: false, why: It is incomplete. }
     expect: { end: rolledBack, message: It is incomplete., never: [kubernetes.stop], waits: [] }
 
@@ -105,51 +113,29 @@ tests:
         [snapshot.distribute, leases.replace, etcd.restore.stage, snapshot.discard, snapshot.discard, snapshot.discard]
 
   - name: is for a cluster that has lost its quorum
-    given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: '' } }
+    given: { recover.survey: { lost: false, why: etcd-1 leads. } }
     expect: { end: failed, message: has not lost its quorum, changes: [] }
 
-  - name: a host that cannot be reached must be confirmed
-    given: { kubernetes.inspect: { unreachable: [host-2, host-3] } }
-    expect: { end: failed, message: 'host-2, host-3 cannot be reached', changes: [] }
+  - name: a control plane host that cannot be reached does not block the restore, and the question says so
+    given: { recover.survey: { controlPlane: { planes: [host-1], unreachable: [api-1] } } }
+    decide: [approve]
+    expect: { waits: [{ at: consent, message: api-1 cannot be reached. }], includes: [etcd.restore, kubernetes.start] }
 
   - name: it needs a control plane in manifests
-    given: { kubernetes.inspect: { planes: [] } }
+    given: { recover.survey: { controlPlane: { planes: [] } } }
     expect: { end: failed, message: after.kubeApiserver, changes: [] }
 
   - name: it refuses what it could not start again
-    given: { kubernetes.inspect: { obstacles: [The kubelet on host-1 does not run.] } }
+    given: { recover.survey: { controlPlane: { obstacles: [The kubelet on host-1 does not run.] } } }
     expect: { end: failed, message: The kubelet on host-1 does not run. Nothing was changed., changes: [] }
 
-  - name: another problem is mended first
-    given: { recover.survey: { mendFirst: The disk of host-1 is full. } }
-    expect: { end: failed, message: The disk of host-1 is full., changes: [] }
-
   - name: nothing is restored where members only have to be started
-    given: { recover.survey: { recommend: start, startable: [host-1], because: Two members have their data. } }
+    given: { recover.survey: { diagnosis: { method: start }, startable: [host-1] } }
     expect: { end: failed, message: '/Nothing has to be lost.*etcd-recover/', changes: [] }
-
-  - name: it says so when nothing is left
-    given: { recover.survey: { recommend: none, because: No data is left. } }
-    expect: { end: failed, message: no usable data or backup was found, changes: [] }
-
-  - name: a snapshot needs its host too
-    inputs: { snapshotPath: /backup/etcd.db }
-    expect: { end: failed, message: Set both snapshotHost and snapshotPath, changes: [] }
-
-  - name: a snapshot that cannot be used is refused
-    inputs: { way: snapshot }
-    given: { recover.survey: { snapshot: { possible: false, loses: There is no sound backup. } } }
-    expect: { end: failed, message: There is no sound backup., changes: [] }
-
-  - name: a survivor without data is refused
-    inputs: { way: survivor }
-    given: { recover.survey: { hosts: [], survivor: { possible: false, loses: No host has data. } } }
-    expect: { end: failed, message: No host has data., changes: [] }
 
   - name: a control plane that an earlier run has stopped is only started
     given:
-      recover.survey: { lost: false, why: 'etcd-1 and etcd-2 answer.' }
-      kubernetes.inspect: { stopped: [host-1] }
+      recover.survey: { lost: false, controlPlane: { planes: [host-1], kubelets: [host-1], stopped: [host-1] } }
     expect:
       never: [kubernetes.stop, etcd.restore, service.stop]
       includes:
@@ -161,8 +147,7 @@ tests:
 
   - name: nodes that could not be listed are not none
     given:
-      recover.survey: { lost: false, why: 'etcd-1 and etcd-2 answer.' }
-      kubernetes.inspect: { stopped: [host-1] }
+      recover.survey: { lost: false, controlPlane: { planes: [host-1], kubelets: [host-1], stopped: [host-1] } }
       kubernetes.pods.unknown: { nodes: [], why: The API server said 403. }
     expect:
       outputs: { otherNodes: [(unknown)], notKnown: [No host has data., The API server said 403.] }
@@ -182,7 +167,7 @@ tests:
         - kubernetes.inspect
         - kubernetes.lost: { revision: 100 }
       notices: ['finished: done']
-      outputs: { way: snapshot, restoredRevision: 100, lostRevisions: 20, apiServers: [host-1] }
+      outputs: { way: snapshot, restoredRevision: 100, apiServers: [host-1] }
 
   - name: a survivor's data is staged before the question, while the control plane still runs
     inputs: { way: survivor }
@@ -190,7 +175,7 @@ tests:
 
   - name: after a restore from the survivor it says that more may be lost on a host that is off
     inputs: { way: survivor, acknowledgeUnreachable: [host-2] }
-    given: { kubernetes.inspect: { unreachable: [host-2] } }
+    given: { recover.survey: { controlPlane: { planes: [host-1], unreachable: [host-2] } } }
     decide: [approve]
     expect:
       includes: [survivor.try, etcd.restore, kubernetes.pods.unknown: { host: host-1, lost: [host-2] }]
@@ -210,7 +195,7 @@ tests:
       notices: ['finished: rolledBack']
 
   - name: no controller starts before the API servers are ready
-    given: { kubernetes.inspect: { apiServersReady: false } }
+    given: { kubernetes.inspect: { hosts: [{ host: host-1, ready: false, runs: [kube-apiserver], waits: [] }] } }
     decide: [approve]
     expect:
       end: waiting
@@ -218,10 +203,6 @@ tests:
       never: [kubernetes.start: { components: [kube-controller-manager, kube-scheduler] }]
 
   - name: a control plane that stays incomplete waits for a person
-    given: { kubernetes.inspect: { complete: false } }
+    given: { complete: { hosts: [{ host: host-1, ready: true, runs: [], waits: [kube-scheduler] }] } }
     decide: [approve]
     expect: { end: waiting, message: not all control plane components are confirmed to be running }
-
-  - name: an unknown quorum is refused
-    given: { recover.survey: { lost: false, verdict: unknown, why: etcd-1 rejects requests. } }
-    expect: { end: failed, message: Cannot determine whether demo has lost quorum, changes: [] }

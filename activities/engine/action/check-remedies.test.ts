@@ -12,7 +12,7 @@ async function checked(refused: RegExp) {
   const planned: string[] = []
   const all = await checkRemedies(findings, async ({ command }) => {
     planned.push(command)
-    return refused.test(command) ? 'No.' : undefined
+    return refused.test(command) ? { why: 'No.' } : {}
   })
   const [first] = all
   return {
@@ -45,8 +45,13 @@ test('if all are refused, a person gets the evidence', async () => {
 test('refused maintenance does not hide the next command', async () => {
   const seen = sampleSurvey({ database: { 'etcd-1': { worth: true, quotaBytes: 2 ** 30 } } })
   const all = await checkRemedies(diagnose(seen), async ({ runbook }) =>
-    runbook === 'etcd-maintenance' ? 'No.' : undefined,
+    runbook === 'etcd-maintenance' ? { why: 'No.' } : {},
   )
   expect(all[0]).toMatchObject({ code: 'database-fragmented', remedy: { command: '' } })
   expect(adviceOf(seen, all).next).toMatchObject({ kind: 'none', runbook: 'etcd-reconfigure' })
+})
+
+test('an accepted remedy says what its plan would do', async () => {
+  const [first] = await checkRemedies(findings, async () => ({ outlook: 'Data loss: none.' }))
+  expect(first?.remedy.text).toMatch(/\. Data loss: none\.$/)
 })

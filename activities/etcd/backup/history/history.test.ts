@@ -1,15 +1,15 @@
 import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../../../test/support/properties.ts'
+import { logOf as log } from '../../../../test/support/samples/log.ts'
+import { decided, surveyOf } from '../../../../test/support/samples/recovery.ts'
 import { down, readable, sampleSurvey } from '../../../../test/support/samples/survey.ts'
 import type { Backup } from '../snapshots/store.ts'
 import type { TimelineRecord } from '../snapshots/timeline.ts'
-import { noBackup } from '../snapshots/view.ts'
-import type { WalEntry, WalSegment } from '../../access/host/wal-end.ts'
+import type { WalSegment } from '../../access/host/wal-end.ts'
 import { withHistory } from '../../diagnosis/observe/history.ts'
-import { reportRecovery } from '../../recovery/survey/recovery-report.ts'
 import { compareLogs } from './compare-logs.ts'
 import { copyOf, copyText, noHistory } from './copy.ts'
-import { expectedBackups } from './expected.ts'
+import { countReversals, expectedBackups } from './expected.ts'
 import { lostObservation } from './last-observation.ts'
 import { lostAmong } from './lost-backups.ts'
 import { placeMember } from './member-data.ts'
@@ -44,42 +44,27 @@ test.each([
 })
 
 describe('logs', () => {
-  const field = (tag: number, bytes: Buffer) => Buffer.concat([Buffer.from([tag, bytes.length]), bytes])
-  const header = Buffer.from([0xa2, 0x06, 0x00])
-  const put = (key: string) => Buffer.concat([field(0x22, field(0x0a, Buffer.from(key))), header])
-
-  /** A letter writes that key, `.` is an election, and `-` removes a member. Entries after `|` are not committed. */
-  function log(text: string, first = 1): WalSegment {
-    const letters = text.replace('|', '').split('')
-    const entries = letters.map((letter, at): WalEntry => {
-      const data = /\w/.test(letter) ? put(letter) : Buffer.from(letter === '-' ? [8, 1] : [])
-      return { term: 2, index: first + at, changesMembers: letter === '-', data }
-    })
-    const commit = first - 1 + `${text}|`.indexOf('|')
-    return { entries, end: { term: 2, index: first - 1 + entries.length, commit } }
-  }
-
   test.each([
     [11, 10, 'h1'],
     [10, 11, 'h3'],
-  ])('of two stopped histories at revisions %i and %i, a recovery keeps %s', async (most, one, kept) => {
-    const stopped = (revision: number, text: string) => ({ ...readable({ revision }), segment: log(text) })
-    const sample = sampleSurvey({
-      spares: 0,
-      member: { 'etcd-1': down, 'etcd-2': down, 'etcd-3': down },
-      host: { h1: stopped(most, '.abcd'), h2: stopped(most, '.abcd'), h3: stopped(one, '.axyz') },
-    })
-    // Only the search for directories that were moved aside needs the hosts, and it may fail.
-    const scope = { cluster: 'demo', context: { inventory: { file: '', clusters: {} } } }
-    const found = { backups: [], timelines: [], unknown: [], silent: [] }
-    const seen = await withHistory(scope as never, sample, found, false)
-    expect(copyText(seen.history?.served ?? noHistory.served)).toMatch(`the data on ${kept} (revision 11`)
-    const none = { backups: [], newestBackup: noBackup, timeline: '', lineage: [], unreadHosts: [] }
-    expect(reportRecovery(seen, { ...none, differ: '', unknown: [] })).toMatchObject({
-      recommend: 'survivor',
-      survivor: { host: kept },
-    })
-  })
+  ])(
+    'of two stopped histories at revisions %i and %i, %s counts as served, and a recovery chooses neither',
+    async (most, one, kept) => {
+      const stopped = (revision: number, text: string) => ({ ...readable({ revision }), segment: log(text) })
+      const sample = sampleSurvey({
+        spares: 0,
+        member: { 'etcd-1': down, 'etcd-2': down, 'etcd-3': down },
+        host: { h1: stopped(most, '.abcd'), h2: stopped(most, '.abcd'), h3: stopped(one, '.axyz') },
+      })
+      // Only the search for directories that were moved aside needs the hosts, and it may fail.
+      const scope = { cluster: 'demo', context: { inventory: { file: '', clusters: {} } } }
+      const found = { backups: [], timelines: [], unknown: [], silent: [] }
+      const seen = await withHistory(scope as never, sample, found, false)
+      expect(copyText(seen.history?.served ?? noHistory.served)).toMatch(`the data on ${kept} (revision 11`)
+      const survey = await surveyOf(seen)
+      expect(() => decided(survey)).toThrow(/have diverged.*host=h[13].*host=h[13]/)
+    },
+  )
 
   const place = (copy: WalSegment, other: WalSegment) =>
     positionInHistory({ clusterId: 'a', log: compareLogs(copy, other) }, served, true)
@@ -109,6 +94,19 @@ describe('logs', () => {
       true,
       false,
     ])
+  })
+
+  test.each([
+    ['began later', '.ax', 2000, '.ab', 1000, true],
+    ['began earlier', '.ax', 1000, '.ab', 2000, false],
+    ['began later, on a member with a lower ID', '.ax', 2 ** 48 + 2000, '.ab', 2 ** 49 + 1000, true],
+    ['began earlier, on a member with a higher ID', '.ax', 2 ** 49 + 1000, '.ab', 2 ** 48 + 2000, false],
+    ['have no counterpart', '.ax', 2000, '.a', 1000, false],
+    ['have no time', '.ax', 0, '.ab', 1000, false],
+  ])('a copy whose own writes %s', (_, copy, ownId, other, otherId, isYounger) => {
+    expect(compareLogs(log(copy, 1, { x: ownId }), log(other, 1, { b: otherId }))).toMatchObject({
+      isYounger,
+    })
   })
 
   test('a committed prefix is behind, whatever follows it uncommitted', () => {
@@ -166,6 +164,27 @@ describe('backups', () => {
     const timelines = records.map((timeline) => ({ host: 'h', directory: '/', timeline }))
     const expected = expectedBackups({ backups, timelines }, served, () => true)
     expect(lostAmong(expected, served).map(({ path }) => path)).toEqual(lost)
+  })
+
+  const hashed = (kvHash: string, ms: number, compactRevision = 0): Backup => {
+    const one = backup('a', 10, ms)
+    return { ...one, manifest: { ...one.manifest, kvHash, compactRevision } }
+  }
+
+  test.each<[string, Backup[], TimelineRecord[], number[]]>([
+    ['an unbroken history', [backup('a', 10, 1), backup('a', 20, 2)], [], [0, 0]],
+    ['a revert', [backup('a', 10, 1), backup('a', 90, 2), backup('a', 20, 3)], [], [1, 1, 0]],
+    ['two reverts', [backup('a', 90, 1), backup('a', 50, 2), backup('a', 20, 3)], [], [2, 1, 0]],
+    ['a lower term', [backup('a', 20, 1, 4), backup('a', 30, 2, 2)], [], [1, 0]],
+    ['other keys at the same revision', [hashed('aa', 1), hashed('bb', 2)], [], [1, 0]],
+    ['a hash that a compaction has changed', [hashed('aa', 1), hashed('bb', 2, 5)], [], [0, 0]],
+    ['a missing hash', [hashed('aa', 1), hashed('', 2)], [], [0, 0]],
+    ['a recorded restore', [backup('a', 90, 1), backup('a', 20, 3)], [restore('a-2', 2, 'a')], [0, 0]],
+    ['another cluster', [backup('b', 90, 1), backup('a', 20, 2)], [], [0, 0]],
+  ])('the reversals since each backup, given %s', (_, backups, records, counts) => {
+    const timelines = records.map((timeline) => ({ host: 'h', directory: '/', timeline }))
+    const reversals = countReversals({ backups, timelines })
+    expect(backups.map((one) => reversals.get(one))).toEqual(counts)
   })
 })
 

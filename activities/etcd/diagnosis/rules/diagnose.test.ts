@@ -92,7 +92,7 @@ test.each<[string, Sample, string, string]>([
     'a copy has taken the entry of its original',
     { member: { 'etcd-3': { id: '', healthy: false } }, host: { h2: { memberId: 'a3' } } },
     'member-cloned',
-    'person etcd-restore-over host=h1',
+    'person etcd-recover host=h1',
   ],
   [
     'two entries have one name, and the host of the original cannot be reached',
@@ -102,7 +102,7 @@ test.each<[string, Sample, string, string]>([
       etcd: { voters: 3 },
     },
     'member-cloned',
-    'person etcd-restore-over host=h1 acknowledgeUnreachable=h3',
+    'person etcd-recover host=h1 acknowledgeUnreachable=h3',
   ],
   [
     'two unknown member IDs do not make a copy',
@@ -125,14 +125,9 @@ test.each<[string, Sample, string, string]>([
     'quorum-data-lost',
     'run etcd-recover',
   ],
-  ['a backup is ahead', withCopy({ kind: 'backup' }), 'writes-lost', 'run etcd-restore-over'],
-  ['the stopped minority is ahead', oneDown(stopped, withCopy({})), 'writes-lost', 'run etcd-restore-over'],
-  [
-    'the served data has overtaken it',
-    withCopy({ overtaken: true }),
-    'writes-lost',
-    'person etcd-restore-over',
-  ],
+  ['a backup is ahead', withCopy({ kind: 'backup' }), 'writes-lost', 'run etcd-recover'],
+  ['the stopped minority is ahead', oneDown(stopped, withCopy({})), 'writes-lost', 'run etcd-recover'],
+  ['the served data has overtaken it', withCopy({ overtaken: true }), 'writes-lost', 'person etcd-recover'],
   [
     'only an inspection saw the writes',
     withCopy({ kind: 'observation' }),
@@ -306,14 +301,14 @@ test.each<[string, Sample, string, string]>([
     'a control plane has lost its data',
     twoDown(died('wal: x'), plane),
     'quorum-data-lost',
-    'run kubernetes-restore',
+    'run etcd-recover',
   ],
   ['its members are only stopped', twoDown(stopped, plane), 'quorum-members-stopped', 'run etcd-recover'],
   [
     'a restore has set all aside',
     twoDown(setAside, { host: { h1: setAside } }),
     'quorum-data-set-aside',
-    'run etcd-put-back-data',
+    'run etcd-recover',
   ],
   [
     'restored data has never served',
@@ -321,7 +316,7 @@ test.each<[string, Sample, string, string]>([
     'quorum-restore-unfinished',
     'run etcd-recover',
   ],
-  ['the members have split', { etcd: { split: true } }, 'cluster-split', 'person etcd-restore-over'],
+  ['the members have split', { etcd: { split: true } }, 'cluster-split', 'run etcd-recover'],
   // A member is down.
   [
     'its host is dead',
@@ -574,7 +569,7 @@ test.each<[string, Sample, string, string]>([
     'a control plane is stopped',
     { controlPlane: { planes: ['h1'], stopped: ['h1'] } },
     'control-plane-stopped',
-    'run kubernetes-restore',
+    'run etcd-recover',
   ],
   // Hosts.
   [

@@ -1,12 +1,11 @@
 import { expect, test } from '@jest/globals'
 import { draws, fc } from '../../../../test/support/properties.ts'
 import { died, down, readable, sampleSurvey, silent, wiped } from '../../../../test/support/samples/survey.ts'
-import { noBackup } from '../../backup/snapshots/view.ts'
 import { type HostFinding, judgeQuorum } from '../../quorum/guards/quorum-lost.ts'
 import { quorumOf } from '../../quorum/status/serving.ts'
 import { type Observation, type ObservedHost, unknownHost } from '../../diagnosis/observe/observation.ts'
 import { diagnose } from '../../diagnosis/rules/diagnose.ts'
-import { reportRecovery } from './recovery-report.ts'
+import { backupAt, decided, orRefusal, surveyOf } from '../../../../test/support/samples/recovery.ts'
 import type { Finding } from '../../../engine/action/finding.ts'
 import { adviceOf } from '../../../engine/action/advice.ts'
 
@@ -129,25 +128,10 @@ function observed(members: readonly Member[]): Observation {
   return { ...seen, hosts, ways }
 }
 
-const backup = {
-  ...noBackup,
-  host: 'h9',
-  path: '/b.db',
-  clusterId: 'c1',
-  revision: 40,
-  takenAt: '2026-01-01T00:00:00Z',
+async function recovery(seen: Observation) {
+  const survey = await surveyOf(seen, [backupAt(40)])
+  return { survey, decision: orRefusal(() => decided(survey)) }
 }
-
-const recovery = (seen: Observation) =>
-  reportRecovery(seen, {
-    backups: [backup],
-    newestBackup: backup,
-    timeline: '',
-    lineage: [backup.clusterId],
-    unreadHosts: [],
-    differ: '',
-    unknown: [],
-  })
 
 /** Ranks the most destructive remedy: 0 discards nothing, 1 a member, 2 writes. */
 const harmOf = (findings: readonly Finding[]): number =>
@@ -194,35 +178,42 @@ test('a remedy that gives something up asks to confirm every silent host that it
     runs,
   ))
 
-test('inspect and recover never disagree', () => {
-  const decisions = new Set<string>()
-  fc.assert(
-    fc.property(clusters, (members) => {
+test('inspect and recover never disagree', async () => {
+  const codes = new Set<string>()
+  await fc.assert(
+    fc.asyncProperty(clusters, async (members) => {
       const seen = observed(members)
-      const { decision, recommend, mendFirst, startable } = recovery(seen)
+      const { survey, decision } = await recovery(seen)
       const advised = diagnose(seen).find(({ code }) => /^(quorum|cluster)-/.test(code))
-      decisions.add(decision)
-      expect(decision).toBe(advised?.code ?? '')
+      codes.add(survey.diagnosis.code)
+      expect(survey.diagnosis.code).toBe(advised?.code ?? '')
       const { kind, runbook, discards } = advised?.remedy ?? {}
-      expect(recommend === 'start').toBe(
-        kind === 'run' && runbook === 'etcd-recover' && discards === 'nothing',
-      )
-      expect(recommend === 'survivor' || recommend === 'snapshot' ? 'writes' : discards).toBe(discards)
-      expect(kind === 'run' && runbook === 'etcd-recover' ? mendFirst : '').toBe('')
-      expect(recommend !== 'start' || startable.length > 0).toBe(true)
+      const isAdvised = kind === 'run' && runbook === 'etcd-recover'
+      const source = typeof decision === 'string' ? undefined : decision.source
+      expect(source?.kind === 'start').toBe(isAdvised && discards === 'nothing')
+      expect(source && source.kind !== 'start' ? 'writes' : discards).toBe(discards)
+      expect(isAdvised && survey.diagnosis.method === 'none').toBe(false)
+      expect(source?.kind === 'start' && source.hosts.length === 0).toBe(false)
     }),
     runs,
   )
-  expect(decisions.size).toBeGreaterThanOrEqual(9)
+  expect(codes.size).toBeGreaterThanOrEqual(9)
 })
 
 test('no message has a hole, and every finding has evidence with its time', () =>
   fc.assert(
-    fc.property(clusters, (members) => {
+    fc.asyncProperty(clusters, async (members) => {
       const seen = observed(members)
       const findings = diagnose(seen)
-      const { because, summary } = recovery(seen)
-      for (const text of [...adviceOf(seen, findings).advice, because, ...summary.split('\n')])
+      const { decision } = await recovery(seen)
+      const texts =
+        typeof decision === 'string'
+          ? [decision]
+          : [
+              ...decision.question.consequences.map(({ text }) => text),
+              ...decision.question.evidence.split('\n'),
+            ]
+      for (const text of [...adviceOf(seen, findings).advice, ...texts])
         expect(text).not.toMatch(/^\s|^$| {2}| [.,:;](\s|$)|\(\)|:\.|\s$|undefined|NaN| -1\b|\[object/)
       for (const { evidence } of findings) {
         expect(evidence).not.toEqual([])
