@@ -69,5 +69,5 @@ outputs:
   apiServers: ${{ steps.complete.hosts.map(h, h.ready, h.host) }}
   notKnown: >-
     ${{ (steps.running.unknown + [steps.lost.why, steps.unknown.why, inputs.unreachable.size() == 0 ? '' :
-    'More may have been lostObjects: the data on ' + inputs.unreachable.join(', ') + ' could not be read.'])
+    'More may have been lost: the data on ' + inputs.unreachable.join(', ') + ' could not be read.'])
     .filter(why, why != '') }}

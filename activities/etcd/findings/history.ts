@@ -28,7 +28,7 @@ export const ofHistory = {
           : !restorable &&
               `No copy of those writes was found. If you have one, ${managedBy ? 'restore it with the managing program' : 'pass it to etcd-recover'}.`,
         unseen.length > 0 &&
-          `The data on ${list(unseen)} cannot be reached, and may be the newest. Stop the cluster before that host boots, so that it cannot be overwritten. Then inspect again, also if the host is gone for good.`,
+          `The data on ${list(unseen)} cannot be reached, and may be the newest. Stop the cluster before that host boots, so that it cannot be overwritten. ${restorable ? 'Then inspect again, also if the host is gone for good.' : 'If the host is gone for good, run etcd-accept-loss instead.'}`,
         restorable &&
           'To keep the served data instead, as after a deliberate reset or clone, run etcd-accept-loss once.',
         overtaken &&

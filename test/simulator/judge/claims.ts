@@ -34,7 +34,7 @@ const placesIn = (text: string): readonly Place[] => [
 export function extentsIn({ consequences, harm, message }: Approval): readonly Extent[] {
   const ofSource = (words: string): Extent => ({ kind: 'only-in', words, places: [harm?.source ?? ''] })
   if (!consequences) return harm?.kind === 'data-loss' ? [ofSource(message)] : []
-  return consequences.flatMap(({ kind, code, text, brief: words = text }): Extent | [] => {
+  return consequences.flatMap(({ kind, code, text, brief: words = text }): Extent | readonly Extent[] => {
     if (kind !== 'loss') return []
     if (code === 'other-history') return { kind: 'only-in', words: text, places: placesIn(text) }
     // A start gives up nothing that a recovery could still propose.
@@ -42,7 +42,8 @@ export function extentsIn({ consequences, harm, message }: Approval): readonly E
     if (words.startsWith('none')) return { kind: 'none', words }
     if (words.startsWith('Writes that exist only in this data')) return ofSource(words)
     const [, time] = /^(?:any|possibly) writes after (.*) UTC/.exec(words) ?? []
-    if (time) return { kind: 'after', words, ms: Date.parse(`${time}Z`) }
+    const ofLog = words.includes('the end of its log') ? [ofSource(words)] : []
+    if (time) return [{ kind: 'after', words, ms: Date.parse(`${time}Z`) }, ...ofLog]
     const isOpen = /^(unknown|at least revisions|all writes|whatever an unfinished)/.test(words)
     return { kind: isOpen ? 'any' : 'unreadable', words }
   })

@@ -143,7 +143,9 @@ export function judgeQuestion(
 
 /** Judges the source that Quorate has chosen by itself. */
 function judgeSource(judge: Judge, source: string, chosen: Database, lost: readonly Write[]): void {
-  const kept = judge.writes.filter(({ key, isSettled }) => !isSettled && hasKey(chosen, key))
+  // The approval of a restore that did not finish has given up nothing.
+  const isUndone = judge.circumstances.has('after an unfinished restore')
+  const kept = judge.writes.filter(({ key, isSettled }) => (isUndone || !isSettled) && hasKey(chosen, key))
   const usable = copiesIn(judge.world).filter(
     (one) =>
       isInReach({ ...one, kind: one.kind === 'directory' ? 'member' : one.kind }, judge.cluster()) &&

@@ -111,8 +111,8 @@ standIn(compareWithManifest, async (_context, { host: name, path, manifest }) =>
   digestOfFile(snapshotAt({ name }, path)) === manifest.storedSha256 ? '' : `${path} on ${name} has changed`,
 )
 
-standIn(takeSnapshot, async (context, { cluster, from, host: name, directory, tag }) => {
-  await context.cluster(cluster.name).endpoint(from).readThroughQuorum()
+standIn(takeSnapshot, async (context, { cluster, from, host: name, directory, tag, mayLag }) => {
+  if (!mayLag) await context.cluster(cluster.name).endpoint(from).readThroughQuorum()
   const { data, version } =
     hostNamed(stage.world, from).process ?? outsideModel('a snapshot without a member')
   const save = ({ files }: ReturnType<typeof logIn>) => {

@@ -19,6 +19,7 @@ import { noneReplaced } from '../../../activities/etcd/recovery/restore/replace-
 import { restoreToken } from '../../../activities/etcd/recovery/restore/restore-stage.ts'
 import { tryCopy } from '../../../activities/etcd/recovery/restore/survivor.ts'
 import { nowMs } from '../clock.ts'
+import { storedRevision } from './reads.ts'
 import { type Data, forcedAlone, foundingData, hashAt } from '../world/data.ts'
 import { type Configuration, dataDir, type Host, hostAt } from '../world/world.ts'
 import { databaseBytes } from './etcd.ts'
@@ -143,7 +144,7 @@ export const transitions: Readonly<Record<string, Step<object>>> = {
   'etcd.restore.stage': onHost((host, { path }) => ({ path: snapshotAt(host, path) && `${dataDir}.staged` })),
   'etcd.restore': onHost((host, { path, member, initialCluster = '', bumpBy }, context) => {
     const { database } = snapshotAt(host, path)
-    const revision = database.revision + bumpBy
+    const revision = storedRevision(database) + bumpBy
     const bumped = bumpBy > 0 ? { ...database, revision, compacted: revision } : database
     const restored = { database: bumped, madeBy: context.run.key }
     const { memberId, clusterId } = (host.data = foundingData(

@@ -19,6 +19,7 @@ import { pipeTo } from '../../../host/ssh/streams.ts'
 import { streamOf } from './unpack.ts'
 import { clientUrl } from '../../../../dsl/etcd/layout.ts'
 import { sha256Of } from '../../../common/sha256.ts'
+import { exceeds } from '../history/place.ts'
 import { readClusterTime } from './clock.ts'
 
 /** A verified snapshot on the host that took it. */
@@ -39,6 +40,8 @@ export interface SnapshotRequest {
   readonly bytesPerSecond: number
   /** A snapshot of the member that is already on the host. */
   readonly received?: { readonly path: string; readonly begunAt: string }
+  /** True to save the member's data even if it cannot catch up with its leader. */
+  readonly mayLag?: boolean
 }
 
 /**
@@ -58,10 +61,8 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   const more = [String(bytesPerSecond), layout.clientAddress ?? layout.address, String(layout.clientPort)]
   let begunAt = new Date((await readClusterTime(context, cluster)).ms).toISOString()
   // After this quorum read, the member has applied every previously acknowledged write.
-  const read = await context
-    .cluster(cluster.name)
-    .endpoint(from)
-    .readThroughQuorum({ signal: context.signal })
+  const reading = context.cluster(cluster.name).endpoint(from).readThroughQuorum({ signal: context.signal })
+  const read = await (taking.mayLag ? ifAnswered(reading) : reading)
   const showSaved = (done: number) =>
     context.progress({ text: 'saving', done, total: dbSizeBytes, unit: 'bytes' })
   let job = ''
@@ -98,7 +99,8 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   // A retry reattaches to the first attempt's job and uses that job's start time. Earlier releases did not print the
   // start time.
   const takenAt = /^begun (.+)$/m.exec(stdout)?.[1] ?? begunAt
-  if (cluster.managed?.loadBalanced && takenAt === begunAt && Math.max(1, facts.revision) < read.revision)
+  const lags = exceeds(read?.revision, Math.max(1, facts.revision))
+  if (cluster.managed?.loadBalanced && takenAt === begunAt && lags)
     throw new ActionError(
       'The load balancer chose a member that lags, so the snapshot is out of date. Try again.',
     )

@@ -65,16 +65,16 @@ export function judgeOutage(seen: Observation): OutageVerdict {
     }
   const unknown = hostsThat(seen, 'unknown')
   // A disk that cannot be read may have all the data, so it must be repaired first.
-  const isHidden = able.some(isUnmounted) || (unknown.length > 0 && able.length < quorum)
+  const diskless = members.filter(isUnmounted)
+  const isHidden = diskless.length > 0 || (unknown.length > 0 && able.length < quorum)
   const others = newerTexts(lostCopies(seen.history))
   if (seen.history && others.length > 0 && !isHidden) {
     const evidence = { ...lost, best: copyText(seen.history.served), others }
     return { method: 'restore', finding: found('quorum-history-differs', evidence, restoreOf(seen)) }
   }
-  if (able.length >= quorum) return judgeStart(seen, lost)
+  if (able.length >= quorum && others.length === 0) return judgeStart(seen, lost)
   const error = unknown.map(whyUnknown).join(' ')
   if (unknown.length > 0) return none(found('quorum-data-unknown', { ...lost, hosts: names(unknown), error }))
-  const diskless = able.filter(isUnmounted)
   const mount = diskless.map((host) => obstacleOf(host, 'other-data')?.text).join(' ')
   if (diskless.length > 0)
     return none(found('quorum-data-unknown', { ...lost, hosts: names(diskless), error: mount }))

@@ -40,12 +40,12 @@ const names = {
 }
 
 export function approvalOf(now: Revised, announced?: readonly string[]): z.output<typeof approval> {
-  const { request, source, situation, stopsFirst, loss, progress } = now
+  const { request, source, situation, stopsFirst, loss } = now
   const consequences = consequencesOf(now)
   const risks = [
     ...consequences.flatMap(({ kind, code }) => (['change', 'warning', 'loss'].includes(kind) ? code : [])),
     ...(loss.kind === 'none' ? [] : ['some-loss']),
-    ...(isRestoring(now) && isCutShort(now) && progress.changes ? ['cut-short'] : []),
+    ...(isRestoring(now) && isCutShort(now) ? ['cut-short'] : []),
   ]
   const isOffered = request.approved && situation !== 'replace'
   // Only its data has the figures of a snapshot without a manifest.

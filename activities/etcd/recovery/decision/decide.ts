@@ -4,7 +4,14 @@ import { quorumOf } from '../../quorum/status/serving.ts'
 import { backupCopy, type Copy, copyName, copyText, isInPlace } from '../survey/copy.ts'
 import { atPoint } from '../survey/find-backups.ts'
 import type { RecoverySurvey } from '../survey/survey-view.ts'
-import { commandFor, type Decision, recoverCommand, type RecoveryRequest, type Source } from './decision.ts'
+import {
+  commandFor,
+  type Decision,
+  isNamed,
+  recoverCommand,
+  type RecoveryRequest,
+  type Source,
+} from './decision.ts'
 import { bestOfEach, includes } from './histories.ts'
 import { assessLoss } from './loss.ts'
 
@@ -19,6 +26,13 @@ export function decide(survey: RecoverySurvey, request: RecoveryRequest): Decisi
     throw refusal(
       `Nothing has to be lost: ${because} Start the members with ${recoverCommand(request, {})}. To restore anyway, set the "way" input.`,
     )
+  const unmounted = survey.hosts.flatMap((one) => (one.unmounted && one.member !== '' ? one.host : []))
+  if (source.kind !== 'start' && unmounted.length > 0)
+    throw refusal(
+      `The data disk is not mounted on ${unmounted.join(', ')}, and may have the newest data. Stop etcd there and mount the disk. If the disk is gone, remove it from /etc/fstab or disable its mount unit.`,
+    )
+  if (situation === 'down' && source.kind === 'backup' && request.way === 'recommended' && !isNamed(request))
+    requireRead(survey)
   const chosen = { request, survey, situation, source, because }
   return { ...chosen, ...assessLoss(chosen), stopsFirst: isRead(source) }
 }
@@ -55,6 +69,17 @@ function situationOf(survey: RecoverySurvey, request: RecoveryRequest): Decision
   if (isResumed && accepts !== 'down') return 'serving'
   const advice = isWrong ? `Use ${recoverCommand(request, {})}.` : ''
   throw refusal(sentences(`${cluster} has not lost its quorum: ${why}`, diagnosis.text, advice))
+}
+
+/** A backup is not proposed while a majority runs with data about which nothing is known. */
+function requireRead({ hosts, voters }: RecoverySurvey): void {
+  const unread = hosts.filter(
+    ({ service, answers, data }) => service === 'running' && !answers && data !== 'none',
+  )
+  if (unread.length >= quorumOf(voters))
+    throw refusal(
+      `etcd is running on ${unread.map(({ host }) => host).join(', ')} but is not reporting its status, so the data there may be the newest. Stop etcd there and run etcd-recover again.`,
+    )
 }
 
 function requireControlPlane({ controlPlane: { planes, obstacles } }: RecoverySurvey, cluster: string): void {
@@ -182,19 +207,28 @@ function chooseCopy(question: Question): Choice {
     .map((tier) => wanted.filter(({ standing }) => standing === tier))
     .filter((some) => some.length > 0)
   const best = bestOfEach(eligible, copies)
-  const [source, rival] = best
+  const [source] = best
   if (!source) throw refusal(whyNoSource(question))
+  const rivals = [...best.slice(1), ...restoredFromUnknown(source, question)]
   // Data that has not been read is only presumed to have the most.
   const read = bestOfEach(
     eligible.filter(({ revision }) => revision !== undefined),
     copies,
   )
-  if (rival)
+  if (rivals.length > 0)
     throw new RefusedError(
-      `The copies of ${request.cluster} have diverged and cannot be merged, so choose the one to keep. The others are not deleted. ${optionsText(request, [...new Set([...best, ...read])])}`,
+      `The copies of ${request.cluster} have diverged and cannot be merged, so choose the one to keep. The others are not deleted. ${optionsText(request, [...new Set([source, ...rivals, ...read])])}`,
       { code: 'source-undecided' },
     )
   return { source, because: reasonFor(source, question) }
+}
+
+/** An unfinished restore may have left the only copy of a member's data that is now out of reach. */
+function restoredFromUnknown(source: Copy, { survey, request }: Question): readonly Copy[] {
+  if (source.kind !== 'backup' || request.way !== 'recommended' || survey.unreachable.length === 0) return []
+  const known = source.revision ?? 0
+  const isLater = ({ revision = 0 }: Copy) => revision > known && revision !== known + request.bump
+  return survey.copies.filter((one) => one.standing === 'unfinished' && isLater(one)).slice(0, 1)
 }
 
 const optionsText = (request: RecoveryRequest, copies: readonly Copy[]): string =>

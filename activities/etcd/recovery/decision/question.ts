@@ -7,7 +7,7 @@ import { type Copy, copyName, copyText, databaseFile, isInPlace, placeOf } from 
 import { type Decision, isNamed, isRestoring, type Restoring, wayOf } from './decision.ts'
 import { includes } from './histories.ts'
 import { consequencesForLeases } from './lease-consequences.ts'
-import { isContinuous, knownRevision } from './loss.ts'
+import { entryCounts, isContinuous, knownRevision } from './loss.ts'
 import type { Revised } from './revise.ts'
 import { isCutShort, warningsOf } from './warnings.ts'
 
@@ -233,7 +233,9 @@ function briefLoss(decision: Restoring): string {
   const [known, own = Infinity] = [knownRevision(survey), source.revision]
   if (!isContinuous(decision)) return `all writes that ${source.host} lacks`
   if (source.evidence === 'verified' && own < known) return `at least revisions ${own + 1} to ${known}`
-  if (until) return `possibly writes after ${until} UTC`
+  // A new commit index alone is not flushed, so after a crash the entries that etcd discards can be older.
+  const isCut = source.kind === 'survivor' && Boolean(entryCounts(source, survey)?.dropped)
+  if (until) return `possibly writes after ${until} UTC${isCut ? ', and the end of its log' : ''}`
   return source.kind === 'database'
     ? 'unknown; any writes that only a log had'
     : 'unknown; any writes that only other members had'
