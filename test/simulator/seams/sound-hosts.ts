@@ -8,6 +8,7 @@ import { readConnected } from '../../../activities/etcd/applications/clients/con
 import { readLeased } from '../../../activities/etcd/applications/leases/census.ts'
 import { readHolds } from '../../../activities/etcd/applications/patroni/hold.ts'
 import { forgetLeftovers } from '../../../activities/etcd/backup/snapshots/snapshot.ts'
+import { readAuthState } from '../../../activities/etcd/access/database/auth-state.ts'
 import { readMachineId } from '../../../activities/etcd/access/host/machine-id.ts'
 import { canStage, findProgramSource } from '../../../activities/etcd/config/binaries/can-stage.ts'
 import { canSwitch } from '../../../activities/etcd/config/binaries/switch.ts'
@@ -105,6 +106,7 @@ standIn(renewBeforeAdding, async () => false)
 standIn(refuseStaticPod, async () => undefined)
 standIn(manifestFolders, () => new Map())
 standIn(readConnected, always([]))
+standIn(readAuthState, async () => ({ isEnabled: false, revision: 1, users: [] }))
 standIn(readHolds, async () => [])
 standIn(readLeased, async () => ({ patroni: [], census: { keys: 0, prefixes: [], patroni: [] } }))
 

@@ -7,6 +7,7 @@ import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { encryption } from './age.ts'
 import { readClusterTime } from './clock.ts'
 import { directoryOf } from './files.ts'
+import { sealAuth } from './sealed-census.ts'
 import { type CopyTarget, storeCopies, type Storing } from './store-copies.ts'
 
 interface Keeping extends Omit<Storing, 'facts' | 'encrypt'> {
@@ -35,7 +36,7 @@ export async function keepSnapshot(
   places: readonly CopyTarget[],
   { source, seconds, ...keeping }: Keeping,
 ) {
-  const { path: saved, job, totalKey: _counted, ...measured } = keeping.taken
+  const { path: saved, job, totalKey: _counted, auth, ...measured } = keeping.taken
   const [encrypt, taker] = [encryption(cluster), context.host(keeping.from)]
   const { ms, ownMs = ms } = await readClusterTime(context, cluster)
   const facts: Storing['facts'] = {
@@ -43,6 +44,7 @@ export async function keepSnapshot(
     cluster: cluster.name,
     ...source,
     ...measured,
+    ...(await sealAuth(cluster, auth)),
     endedAt: new Date(Math.max(ms, ownMs)).toISOString(),
     run: context.run.id,
     recipients: [...(cluster.backup?.recipients ?? [])],

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { authState } from '../../access/database/auth-state.ts'
 import { savedSettings } from '../../config/files/saved-settings.ts'
 import { leaseCensus } from '../../applications/leases/census.ts'
 
@@ -56,6 +57,10 @@ const stored = z.object({
   leased: leaseCensus.optional(),
   /** `leased`, if the backup is encrypted: its JSON, encrypted with age and encoded in base64. */
   sealedLeased: z.string().optional(),
+  /** The authentication settings in the snapshot; absent before version 0.5.0, or if they could not be read. */
+  auth: authState.optional(),
+  /** `auth.users`, if the backup is encrypted, in the format of `sealedLeased`. */
+  sealedUsers: z.string().optional(),
   /** Retention applies, even in a work directory. Absent before version 0.5.0. */
   prunable: z.literal(true).optional(),
   /** The server token of k3s or RKE2, encrypted with age and encoded in base64. */

@@ -14,6 +14,7 @@ import { findEtcdctlAccess } from './etcdctl-access.ts'
 import { ownDirectory } from './destinations.ts'
 import { durableFunctions, evenFunctions, plainName } from '../../../host/files/shell-functions.ts'
 import { shellScript } from '../../../common/shell-script.ts'
+import { authStateIn, readAuthState } from '../../access/database/auth-state.ts'
 import { hex32, lineOf, snapshotFacts } from '../../access/database/snapshot-script.ts'
 import { pipeTo } from '../../../host/ssh/streams.ts'
 import { streamOf } from './unpack.ts'
@@ -104,13 +105,12 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
     throw new ActionError(
       'The load balancer chose a member that lags, so the snapshot is out of date. Try again.',
     )
-  return {
-    ...facts,
-    takenAt,
-    path: lineOf(lines, 'file'),
-    job,
-    ...(await readKeysAt(context, taking, facts.revision)),
-  }
+  const [path, brief] = [lineOf(lines, 'file'), authStateIn(stdout)]
+  const [keys, auth = brief] = await Promise.all([
+    readKeysAt(context, taking, facts.revision),
+    brief && !brief.users ? readAuthState(host, path) : undefined,
+  ])
+  return { ...facts, takenAt, path, job, ...keys, ...(auth && { auth }) }
 }
 
 /** Returns the space to reserve for a snapshot, allowing for database growth. */

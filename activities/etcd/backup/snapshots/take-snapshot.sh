@@ -12,7 +12,8 @@
 #   address, port   the address and port in the URL
 #   the rest        etcdctl flags
 # Stdin: one line with the credentials, which may be empty, and one line with the worker's current time.
-# Output: `saved BYTES` while saving, then the output of `verify_snapshot`, `file PATH` and `begun TIME`.
+# Output: `saved BYTES` while saving, then the output of `verify_snapshot`, `file PATH`, `begun TIME` and the line of
+# `read_auth`, without the names of users, because the output of a job stays on the host.
 # Exit codes: 80 if the host cannot take a snapshot, 85 if the snapshot fails or is corrupted.
 
 . ../../../host/files/durable-functions.sh
@@ -21,6 +22,7 @@
 . ../../access/host/login-function.sh
 . ./save-snapshot-function.sh
 . ../../access/database/snapshot-functions.sh
+. ../../access/database/auth-function.sh
 
 bin=$1 url=$2 dir=$3 prefix=$4 tag=$5 need=$6 received=$7 rate=$8
 shift 8
@@ -52,3 +54,4 @@ revision=$(printf '%s\n' "$told" | sed -n 's/^status .*"revision":\([0-9]*\).*/\
 file=$dir/$prefix-r$(printf %012d "$revision")-$tag.db
 commit "$part" "$file" || exit 1
 printf '%s\nfile %s\nbegun %s\n' "$told" "$file" "$begun"
+read_auth "$file" | sed 's/ users .*//'

@@ -27,6 +27,7 @@ export const approval = z.strictObject({
 const neverInAdvance: ReadonlySet<string> = new Set([
   'foreign-backup',
   'other-members',
+  'auth-disabled',
   'no-hash',
   'revision-goes-back',
   'patroni-absent',

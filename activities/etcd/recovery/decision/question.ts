@@ -4,6 +4,7 @@ import { consequence, type FoundConsequence } from '../../../common/consequence-
 import { sentences } from '../../../engine/action/finding.ts'
 import { endpointConsequences } from '../../applications/clients/endpoints.ts'
 import { type Copy, copyName, copyText, databaseFile, isInPlace, placeOf } from '../survey/copy.ts'
+import { authNoteOf } from './auth-changes.ts'
 import { type Decision, isNamed, isRestoring, type Restoring, wayOf } from './decision.ts'
 import { includes } from './histories.ts'
 import { consequencesForLeases } from './lease-consequences.ts'
@@ -291,8 +292,7 @@ function notesOf(decision: Restoring<Revised>): FoundConsequence[] {
       "The snapshot has no manifest, so its age and cluster ID are unknown. The integrity of the source member's data is also unknown.",
     'backups-rejected': isBackup && !isNamed(request) && survey.rejected.join('\n'),
     'changes-unusable': isBackup && source.point?.problems.join(' '),
-    'users-replaced':
-      isBackup && 'Any etcd users, roles and passwords will be replaced by those in the snapshot.',
+    'users-replaced': isBackup && authNoteOf(decision),
     'stale-clients':
       survey.controlPlane.planes.length > 0
         ? 'Objects deleted after the restore point will reappear, and kubelets will terminate pods created after it. The run lists both.'

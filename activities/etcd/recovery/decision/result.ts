@@ -4,6 +4,7 @@ import type { DecidedRecovery } from '../../../../views/recovery-decision.ts'
 import { blankOf } from '../../../common/blank.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { copyName, placeOf } from '../survey/copy.ts'
+import { authTodoOf } from './auth-changes.ts'
 import { isRestoring, type Restoring, wayOf } from './decision.ts'
 import { entryCounts, isContinuous, knownRevision } from './loss.ts'
 import { completeUntil, lossText, memberOf } from './question.ts'
@@ -75,7 +76,7 @@ export function resultOf(decision: Revised): z.output<typeof recoveryResult> {
     backupHost: restored?.backupHost ?? '',
     patroni: [...(restored?.patroni ?? []), ...(restored?.patroniAdvice ?? [])],
     kubernetes: progress.kubernetes ?? blankOf(kubernetesOutcome),
-    todo: isRestoring(decision) ? leftToDo(decision, leftOut) : [],
+    todo: isRestoring(decision) ? [...authTodoOf(decision), ...leftToDo(decision, leftOut)] : [],
   }
 }
 

@@ -1,6 +1,7 @@
 import { consequence, type FoundConsequence } from '../../../common/consequence-schema.ts'
 import { ownershipWarning } from '../../backup/snapshots/timeline.ts'
 import { type BackupCopy, type Copy, copyName, copyText, isInPlace } from '../survey/copy.ts'
+import { authWarningsOf } from './auth-changes.ts'
 import { commandFor, isNamed, recoverCommand, type Restoring } from './decision.ts'
 import { bestOfEach, includes } from './histories.ts'
 import type { Revised } from './revise.ts'
@@ -11,9 +12,13 @@ export function warningsOf(decision: Restoring<Revised>): FoundConsequence[] {
   const { cannotBump = [] } = progress.snapshot ?? {}
   const { obstacles, unreachable } = survey.controlPlane
   const unconfirmed = unreachable.filter((host) => !request.acknowledgeUnreachable.includes(host))
+  const auth = authWarningsOf(decision)
+  const isOff = ({ code }: FoundConsequence) => code === 'auth-disabled'
   return [
     ...(source.kind === 'backup' ? ofOrigin(decision, source) : []),
+    ...auth.filter(isOff),
     ...ofBetterSources(decision),
+    ...auth.filter((one) => !isOff(one)),
     ...warning(
       'password-differs',
       progress.changes?.refusesLogin &&

@@ -5,14 +5,19 @@
 #   bin        the directory of the etcd binaries
 #   snapshot   the snapshot file
 #   sha256     its SHA-256 if known, or ""
-# Output: the lines of `verify_snapshot`, `data VERSION` if found, and `member NAME` for at most 50 members.
+# Output: the lines of `verify_snapshot`, `data VERSION` if found, `member NAME` for at most 50 members, and the
+# line of `read_auth`.
 # Exit code: 85 if the snapshot is missing or corrupted.
 
 . ../../access/database/snapshot-functions.sh
+. ../../access/database/auth-function.sh
 
 bin=$1 snapshot=$2 sha256=$3
 
-told=$(verify_snapshot "$snapshot" "$sha256") || exit
+told=$(
+  # The pipe holds the line back until the verification has printed its own.
+  read_auth "$snapshot" | { verify_snapshot "$snapshot" "$sha256" </dev/null && cat; }
+) || exit
 printf '%s\n' "$told"
 case $told in
   *'"version":"3.'*) ;; # etcdutl 3.6 and later reports the storage version.

@@ -3,6 +3,7 @@ import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import { measureSize } from '../../../host/inspect/room.ts'
 import type { Exited } from '../../../host/ssh/remote-host.ts'
 import { defineAction } from '../../../engine/action/action.ts'
+import { type AuthState, authState, authStateIn } from '../../access/database/auth-state.ts'
 import { lineOf, snapshotFacts } from '../../access/database/snapshot-script.ts'
 import { compareVersions, minorOf, oldest } from '../../access/client/versions.ts'
 import { ActionError } from '../../../common/failure.ts'
@@ -37,6 +38,7 @@ export const verified = z.strictObject({
   etcdVersion: z.string().describe("Version of the host's etcd"),
   sizeBytes: z.int().describe('Size of the file'),
   sha256: z.string().describe('SHA-256 of the whole file'),
+  auth: authState.optional().describe('The authentication settings in the snapshot, if they could be read'),
   cannotBump: z
     .array(z.string())
     .default([])
@@ -126,7 +128,10 @@ const helpScript = `if [ -x "$1/etcdutl" ]; then tool=etcdutl; else tool=etcdctl
 [ -x "$1/$tool" ] || exit 0
 ETCDCTL_API=3 "$1/$tool" snapshot restore --help 2>&1`
 
-type SnapshotFacts = ReturnType<typeof snapshotFacts> & { readonly members: string[] }
+type SnapshotFacts = ReturnType<typeof snapshotFacts> & {
+  readonly members: string[]
+  readonly auth?: AuthState
+}
 
 /** Returns the facts about a snapshot file, or the evidence that it is damaged. */
 export async function readSnapshot(
@@ -140,7 +145,13 @@ export async function readSnapshot(
   const lines = stdout.split('\n').filter(Boolean)
   const facts = snapshotFacts(lines, host.name)
   const members = lines.flatMap((line) => (line.startsWith('member ') ? [line.slice(7)] : []))
-  return { ...facts, members, storageVersion: facts.storageVersion || lineOf(lines, 'data') }
+  const auth = authStateIn(stdout)
+  return {
+    ...facts,
+    members,
+    ...(auth && { auth }),
+    storageVersion: facts.storageVersion || lineOf(lines, 'data'),
+  }
 }
 
 /** The output of the last successful verification on each host. */

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { countOf } from '../../../../dsl/util/text.ts'
+import { authState } from '../../access/database/auth-state.ts'
 import { leaseCensus } from '../../applications/leases/census.ts'
 import { restorePoint } from '../../backup/continuous/point.ts'
 import { ownerships } from '../../backup/snapshots/timeline.ts'
@@ -75,6 +76,7 @@ export const backupCopy = z.strictObject({
   cluster: text.optional().describe('The name in its manifest, if that is another cluster'),
   point: restorePoint.optional().describe('The restore point, if the backup is continuous'),
   leased: leaseCensus.optional().describe('Its leased keys, if they were counted'),
+  auth: authState.optional().describe('Its authentication settings, according to its manifest'),
   isBare: z.boolean().default(false).describe('True if the file has no hash'),
   isOfStop: z.boolean().default(false).describe('True if a forced stop took it'),
 })

@@ -29,10 +29,11 @@ export interface BackupSearch {
 const standings = { own: 'candidate', abandoned: 'given-up', other: 'foreign', unknown: 'foreign' } as const
 
 function examined(name: string, lineage: Lineage, { host, path, manifest }: Backup): FoundBackup {
-  const { clusterId, revision, keys, takenAt, leased, cluster } = manifest
+  const { clusterId, revision, keys, takenAt, leased, cluster, auth } = manifest
   const ownership = lineage.ownershipOf(manifest)
   const copy = backupCopy.parse({
     ...{ kind: 'backup', host, path, evidence: 'claimed', clusterId, revision, takenAt, leased, ownership },
+    auth,
     standing: standings[ownership],
     timeline: lineage.timelineOf(manifest),
     ...(keys >= 0 && { keys }),
@@ -131,6 +132,7 @@ export function atPoint(backup: BackupCopy, point: RestorePoint | undefined): Ba
     timeline,
     point,
     keys: isSame ? backup.keys : undefined,
+    auth: backup.path === path ? backup.auth : undefined,
   }
 }
 

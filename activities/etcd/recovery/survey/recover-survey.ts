@@ -17,6 +17,7 @@ import { setAsideByRestore } from '../../diagnosis/observe/moves.ts'
 import { askingEachHostOnce, observe } from '../../diagnosis/observe/observe.ts'
 import { clusterOfMembers, hostsThat, mostCommon } from '../../diagnosis/rules/recovery.ts'
 import { diagnosisOf } from './diagnosis.ts'
+import { findAuth } from './find-auth.ts'
 import { findCopies } from './find-copies.ts'
 import { hostViewOf } from './host-view.ts'
 import { identifyCluster } from './standing.ts'
@@ -119,7 +120,7 @@ async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
   const found = withLineage(scope, listed, ofData)
   const { eras, isGuess } = found.lineage
   const clusterId = ofData || (isGuess ? '' : (eras[0]?.clusterId ?? ''))
-  const { copies, named, checked, rejected, claimedRevision, ...failed } = await findCopies(
+  const finding = findCopies(
     scope,
     { seen, found, clusterId },
     {
@@ -130,6 +131,10 @@ async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
       comparesMembers: compare,
     },
   )
+  const [{ copies, named, checked, rejected, claimedRevision, ...failed }, auth] = await Promise.all([
+    finding,
+    findAuth(scope, { seen, found, clusterId }),
+  ])
   // Asking members that are down for the time would delay the recovery, and its choice does not depend on a clock.
   const { verdict } = await assessBackups(scope, checked, { isServing, now: { ms: Date.now() } })
   const newest = newestUsable(checked)?.manifest
@@ -165,6 +170,7 @@ async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
       .map(({ manifest }) => manifest.revision)
       .toSorted((a, b) => b - a)[0],
     leased: newest?.leased,
+    auth,
     claimedRevision,
     rejected,
     unlisted: [...checked.silent],

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { backupVerdict } from '../../../../views/backup-verdict.ts'
+import { authState } from '../../access/database/auth-state.ts'
 import { leaseCensus } from '../../applications/leases/census.ts'
 import { inspection, yesNoUnknown } from '../../quorum/status/inspection.ts'
 import { copy } from './copy.ts'
@@ -59,6 +60,8 @@ const memberStatus = inspection.shape.members.element.pick({
   lag: true,
 })
 
+const authAt = authState.extend({ place: text.describe("HOST for a member's data, otherwise HOST:PATH") })
+
 /** The output of `recover.survey`: the evidence for a decision. */
 export const survey = z.strictObject({
   ...quorumFields,
@@ -90,6 +93,14 @@ export const survey = z.strictObject({
   lastBackupAt: text.optional().describe('When the newest backup with this cluster ID was taken, in UTC'),
   savedRevision: whole.optional().describe('The highest revision of those backups, including damaged ones'),
   leased: leaseCensus.optional().describe('The leased keys in the newest valid backup'),
+  auth: z
+    .strictObject({
+      members: z.array(authAt).describe("The settings in each member's database that could be read"),
+      backup: authAt.optional().describe('The latest settings in a manifest with this cluster ID'),
+      login: text.optional().describe('The user in the inventory'),
+    })
+    .default({ members: [] })
+    .describe("What is known about the cluster's authentication"),
   claimedRevision: whole.optional().describe('The revision that the names of the segments reach'),
   rejected: names.describe('For each backup that is newer than the best one, why it is unusable'),
   unlisted: names.describe('The hosts and buckets whose backups could not be read'),
