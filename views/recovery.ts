@@ -57,7 +57,7 @@ export function lossOf(count: number, why: string): Loss {
   return count > 0 ? { kind: 'atLeast', count, why } : { kind: 'unknown', why }
 }
 
-export function amountText(loss: Loss, isInEntries: boolean): string {
+export function lostAmountText(loss: Loss, isInEntries: boolean): string {
   if (loss.kind === 'none') return 'nothing'
   if (loss.kind === 'unknown') return 'an unknown number of writes'
   const count = isInEntries
@@ -287,7 +287,7 @@ function sourceWording({ source, stopped, planned }: Recovery): Wording {
 
 export function lossText(source: RecoverySource | undefined): string {
   if (source === undefined || source.undone) return 'nothing due to this run'
-  return amountText(lossOf(source.lost, source.whyMore), source.kind === 'survivor')
+  return lostAmountText(lossOf(source.lost, source.whyMore), source.kind === 'survivor')
 }
 
 export function lossWording(recovery: Recovery): Wording {

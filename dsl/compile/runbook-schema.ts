@@ -136,7 +136,7 @@ const anyStep = {
   onFailure: z
     .enum(onFailures)
     .describe(
-      '`pause` waits for a decision, `rollback` rolls the run back, `rollbackUntilApproved` does so until an approval is given and then pauses, `continue` ignores the failure, `fail` fails the run.',
+      '`pause` waits for a decision, `rollback` rolls the run back, `rollbackUntilApproved` does so until an approval with `consequences` and `covers` is given, and then pauses, `continue` ignores the failure, `fail` fails the run.',
     )
     .default('pause'),
   skippable: z

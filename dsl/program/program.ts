@@ -68,7 +68,7 @@ export interface PinnedAction {
 
 /**
  * How a step failure is handled: `pause` waits for a decision, `rollback` undoes the run, `continue` ignores the
- * failure, and `fail` fails the run. `rollbackUntilApproved` pauses instead once the run has an approval.
+ * failure, and `fail` fails the run. `rollbackUntilApproved` pauses instead once a harm has been approved.
  */
 export type OnFailure = (typeof onFailures)[number]
 export const onFailures = ['pause', 'rollback', 'rollbackUntilApproved', 'continue', 'fail'] as const

@@ -93,7 +93,7 @@ steps:
     stable: ${{ inputs.stable }}
     every: 500ms
     timeout: 10m
-    else: The restored members did not become healthy. The old data is kept on every host, and a rollback restores it unless clients have written.
+    else: The restored members did not become healthy. The old data is kept on every host. If a rollback is refused because clients have written, retry or abort, and run etcd-inspect.
     noReturn: ${{ inputs.cluster }} is now serving as a new cluster, and a rollback would lose its new writes.
   - id: record
     forEach: vars.plan.moves

@@ -21,7 +21,8 @@ const run = (runbook: string, inputs: Inputs = {}) =>
   startRun(world.connection, runbook, { cluster: 'edge', ...inputs })
 const recover = (inputs: Inputs = {}) => run('etcd-recover', { stable: '0s', ...inputs })
 const dataDir = () => world.lab.host(host).layout.dataDir
-const put = (key: string) => until(key, async () => (await etcdctl(world, host, ['put', `app/${key}`, 'x'])).code === 0)
+const put = (key: string) =>
+  until(key, async () => (await etcdctl(world, host, ['put', `app/${key}`, 'x'])).code === 0)
 const keys = async () =>
   (await etcdctl(world, host, ['get', '--prefix', '--keys-only', 'app/'])).output.match(/(?<=app\/)\S+/g)
 
@@ -36,7 +37,10 @@ test('a cluster that started empty is replaced by the directory that someone mov
   await startEmpty('bak')
   await put('wrong')
   const { outputs: seen } = await (await run('etcd-inspect')).result()
-  expect(seen['next']).toMatchObject({ runbook: 'etcd-recover', text: expect.stringContaining('Proposed: rebuild it') })
+  expect(seen['next']).toMatchObject({
+    runbook: 'etcd-recover',
+    text: expect.stringContaining('Proposed: rebuild it'),
+  })
 
   const recovering = await recover()
   const { approval } = await waitingOf(recovering)
@@ -44,7 +48,9 @@ test('a cluster that started empty is replaced by the directory that someone mov
   expect(approval?.message).toMatch(/exist only in the data on h5 \(.*"app\/wrong"/)
   expect(await keys()).toEqual(['wrong'])
   await approve(recovering)
-  expect((await recovering.result()).outputs['todo']).toContainEqual(expect.stringContaining('backups/stopped'))
+  expect((await recovering.result()).outputs['todo']).toContainEqual(
+    expect.stringContaining('backups/stopped'),
+  )
   expect(await keys()).toEqual(['first', 'second'])
 })
 

@@ -32,6 +32,7 @@ const otherRefusals: Record<RefusalCode, 0> = {
   'state-unavailable': 0,
   'host-unreachable': 0,
   'restore-impossible': 0,
+  'source-undecided': 0,
   'not-available': 0,
   assertion: 0,
   problems: 0,
@@ -56,7 +57,7 @@ const zeros = (names: readonly string[]): Record<string, number> =>
 
 export const reached = {
   findings: zeros(Object.values(groups).flatMap((group) => Object.keys(group))),
-  sources: zeros(sources),
+  sources: zeros([...sources, 'database', 'directory']),
   refusals: zeros([...Object.keys({ ...guards, ...otherRefusals }), ...preconditions]),
   claims: zeros(claimKinds),
   runbooks: zeros([]),

@@ -45,10 +45,9 @@ async function playBundle(file, { seeds, ...series }, { threads = 1, shrinks = t
     }
   }
   await Promise.all(Array.from({ length: threads }, work))
-  const long = outcome.failures.filter(({ expected }) => shrinks && (!expected || series.tells))
-  if (long.length === 0) return outcome
-  const { failures } = await inThread(file, { ...series, seeds: [], shrinks: long })
-  return { ...outcome, failures: [...failures, ...outcome.failures.filter((one) => !long.includes(one))] }
+  if (!shrinks || outcome.failures.length === 0) return outcome
+  const { failures } = await inThread(file, { ...series, seeds: [], shrinks: outcome.failures })
+  return { ...outcome, failures }
 }
 
 async function inThread(file, workerData, count) {
@@ -66,9 +65,8 @@ function merged(first, second) {
     (a, b) => a.lines.length - b.lines.length,
   )
   for (const one of shortestFirst) {
-    const key = `${one.signature} ${one.expected}`
-    const shorter = failures.get(key)
-    failures.set(key, shorter ? { ...shorter, seeds: [...shorter.seeds, ...one.seeds] } : one)
+    const shorter = failures.get(one.signature)
+    failures.set(one.signature, shorter ? { ...shorter, seeds: [...shorter.seeds, ...one.seeds] } : one)
   }
   const { reached } = second
   for (const [topic, counts] of Object.entries(first.reached))

@@ -9,10 +9,10 @@ const usage = `Usage: npm run simulate -- [OPTION …]
   --count N      the number of stories, at most 1000000 (default: 1000)
   --threads N    at most 64 (default: 1)
   --seed N       tell this one story, and shrink each of its failures
-  --defect NAME  put back a defect of past-defects.json, and stop at the first failure that is not expected
+  --defect NAME  put back a defect of past-defects.json, and stop at the first failure
   --json         print the outcome as JSON
 
-Exit code: 0 if every failure is expected, 1 if not, 2 if no story could be played.`
+Exit code: 0 if no story fails, 1 if one does, 2 if no story could be played.`
 
 const text = { type: 'string' }
 const flag = { type: 'boolean' }
@@ -47,15 +47,13 @@ function seriesOf(values) {
 
 const indented = (lines) => lines.join('\n').replace(/^/gm, '    ')
 
-function failureText({ signature, expected, seeds, lines }, { seed, defect }) {
-  const title = `${expected ? 'Expected' : 'FAILED'}: ${signature} (stories: ${seeds.length}, such as seed ${seeds[0]})`
-  const replay = `  Replay: npm run simulate -- --seed ${seeds[0]}${defect ? ` --defect ${defect}` : ''}`
-  return [
-    title,
-    expected ? `  Listed in test/simulator/expected.ts: ${expected}` : replay,
-    ...(expected && !seed ? [] : ['  Shrunk:', indented(lines)]),
+const failureText = ({ signature, seeds, lines }, { defect }) =>
+  [
+    `FAILED: ${signature} (stories: ${seeds.length}, such as seed ${seeds[0]})`,
+    `  Replay: npm run simulate -- --seed ${seeds[0]}${defect ? ` --defect ${defect}` : ''}`,
+    '  Shrunk:',
+    indented(lines),
   ].join('\n')
-}
 
 function reachedText([topic, counts]) {
   const names = Object.keys(counts).toSorted()
@@ -81,15 +79,13 @@ async function play(series, threads, values) {
   const outcome = await simulate(series, { threads, onProgress })
   const seconds = (Date.now() - beganMs) / 1000
   const { played, failures, reached, told } = outcome
-  const failed = new Set(failures.flatMap(({ expected, seeds }) => (expected ? [] : seeds))).size
+  const failed = new Set(failures.flatMap(({ seeds }) => seeds)).size
   process.exitCode = failed === 0 ? 0 : 1
   if (values.json) return console.log(JSON.stringify({ ...outcome, seconds }))
   const missed = failed === 0 && pastDefects.find(({ name }) => name === values.defect)
   const parts = [
     ...(series.tells ? told.map(storyText) : Object.entries(reached).map(reachedText)),
-    ...failures
-      .toSorted((a, b) => Number(!a.expected) - Number(!b.expected))
-      .map((one) => failureText(one, values)),
+    ...failures.map((one) => failureText(one, values)),
     missed && `These seeds do not find the defect. Seed ${missed.seed} should.`,
     !series.tells &&
       `${Math.round((60 * played) / seconds)} stories a minute, including the start and any shrinking.`,

@@ -14,7 +14,7 @@ export interface Series {
   readonly seeds: readonly number[]
   /** Changes the product for this series only. */
   readonly patches?: readonly Patch[]
-  /** Ends at the first failure that is not expected. */
+  /** Ends at the first failure. */
   readonly stopsEarly?: boolean
   /** Returns each story and its course, not only the failures. */
   readonly tells?: boolean
@@ -25,11 +25,9 @@ export interface Series {
 export interface Failure {
   /** The rule and the cause. */
   readonly signature: string
-  /** Why it may wait, if it is a known defect. */
-  readonly expected: string | undefined
   /** The one with the shortest story comes first. */
   readonly seeds: readonly number[]
-  /** The story of the first seed, with the judge's verdict as the last line. It is shrunk unless it is expected. */
+  /** The story of the first seed, with the judge's verdict as the last line. */
   readonly lines: readonly string[]
 }
 
@@ -41,10 +39,9 @@ export interface Outcome {
   readonly told: readonly (Played & { readonly story: Story })[]
 }
 
-/** Returns the failures that are not expected, each with its story and the command that replays it, or "". */
-export const unexpectedIn = ({ failures }: Outcome): string =>
+/** Returns the failures, each with its story and the command that replays it, or "". */
+export const failuresOf = ({ failures }: Outcome): string =>
   failures
-    .filter(({ expected }) => !expected)
     .flatMap(({ signature, seeds, lines }) => [
       `${signature}. Replay: npm run simulate -- --seed ${seeds[0]}`,
       ...lines,

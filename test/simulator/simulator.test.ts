@@ -1,27 +1,21 @@
 import { beforeAll, expect, test } from '@jest/globals'
-import { knownDefects, lastFixedSeed, seedsOfFixes } from './expected.ts'
-import { seedsFrom, simulate } from './launch.mjs'
-import { type Outcome, unexpectedIn } from './series.ts'
+import { pastDefects, seedsFrom, simulate } from './launch.mjs'
+import { lastFixedSeed, seedsOfFixes } from './seeds.ts'
+import { type Outcome, failuresOf } from './series.ts'
 
-const told = [15, 182, 352]
 let outcome: Outcome
 
 beforeAll(async () => {
   outcome = await simulate({ seeds: seedsFrom(1, lastFixedSeed) })
 })
 
-test('1,000 stories break no rule, other than by known defects', () => {
-  expect(unexpectedIn(outcome)).toBe('')
+test('1,000 stories break no rule', () => {
+  expect(failuresOf(outcome)).toBe('')
   expect(outcome.played).toBe(1000)
 })
 
-test('the stories that found defects break no rule any more, other than by known defects', async () => {
-  expect(unexpectedIn(await simulate({ seeds: seedsOfFixes }))).toBe('')
-})
-
-test.each(knownDefects)('a known defect still shows in all its fixed seeds: $says', ({ says, seeds }) => {
-  const showing = outcome.failures.flatMap((one) => (one.expected === says ? one.seeds : []))
-  expect(new Set(showing)).toEqual(new Set(seeds.filter((seed) => seed <= lastFixedSeed)))
+test('the stories that found defects break no rule any more', async () => {
+  expect(failuresOf(await simulate({ seeds: seedsOfFixes }))).toBe('')
 })
 
 test('the stories reach every source, every kind of claim and the main procedures', () => {
@@ -37,17 +31,12 @@ test('the stories reach every source, every kind of claim and the main procedure
   )
 })
 
-test('a failure replays from its seed alone, and shrinks', async () => {
-  const again = await simulate({ seeds: told.toReversed(), tells: true })
-  const pairs = ({ failures }: Outcome) =>
-    failures.flatMap(({ signature, seeds }) =>
-      seeds.filter((seed) => told.includes(seed)).map((seed) => `${seed} ${signature}`),
-    )
-  expect(pairs(again).toSorted()).toEqual(pairs(outcome).toSorted())
-  expect(again.failures.find(({ signature }) => signature.includes('no-manifest'))?.lines).toEqual([
-    expect.stringMatching(/^Members: 3, .* Spares: 0\./),
-    expect.stringMatching(/^The operator runs etcd-restore-over /),
-    expect.stringMatching(/^ {2}It asks: /),
-    expect.stringMatching(/^The judge: .* A manifest lies beside it\.$/),
-  ])
-})
+test.each(pastDefects.filter(({ name }) => name === 'claims-old-data-is-kept'))(
+  'a defect that is put back fails its seed, and the story shrinks',
+  async ({ seed, patches, breaks }) => {
+    const { failures, told } = await simulate({ seeds: [seed], patches, tells: true })
+    const { lines = [] } = failures.find(({ signature }) => signature === breaks) ?? {}
+    expect(lines.at(-1)).toMatch(/^The judge: .* There is no such data\.$/)
+    expect(lines.length).toBeLessThan(told[0]?.lines.length ?? 0)
+  },
+)

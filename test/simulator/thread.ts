@@ -1,7 +1,6 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { installClock } from './clock.ts'
 import { reached } from './coverage.ts'
-import { knownDefectOf } from './expected.ts'
 import { signatureOf, verdictOf } from './judge/violation.ts'
 import { startWorker } from './seams/worker.ts'
 import type { Failure, Outcome, Series } from './series.ts'
@@ -22,7 +21,7 @@ function failuresIn({ violations, lines }: Played, seed: number): readonly Failu
   return violations.map((one) => {
     const signature = signatureOf(one)
     const story = [...lines.slice(0, one.atLine), verdictOf(one)]
-    return { signature, expected: knownDefectOf(signature, seed)?.says, seeds: [seed], lines: story }
+    return { signature, seeds: [seed], lines: story }
   })
 }
 
@@ -58,7 +57,7 @@ async function playSeries({
     played++
     if (played % progressStep === 0) tell({ more: progressStep })
     if (tells) told.push({ story, ...course })
-    if (stopsEarly && own.some(({ expected }) => !expected)) break
+    if (stopsEarly && own.length > 0) break
   }
   for (const failure of shrinks) failures.push(await shrunk(failure))
   return { played, failures, reached, told }

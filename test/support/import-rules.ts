@@ -175,6 +175,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'etcd/operations/maintenance',
     'etcd/recovery/survey',
     'etcd/recovery/restore',
+    'etcd/recovery/decision',
     'etcd/recovery/history',
     'etcd/recovery/keys',
     'etcd',

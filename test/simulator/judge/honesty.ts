@@ -170,7 +170,8 @@ function judgeSource(judge: Judge, source: string, chosen: Database, lost: reado
 function isUnlinkable(world: World, source: string, earlier: Copy): boolean {
   const [own, other] = [source, placeOf(earlier)].map((place) => {
     const [host = '', path] = place.split(':')
-    return JSON.parse(String(hostNamed(world, host).files.get(`${path}.json`) ?? '{}'))
+    const manifest = hostNamed(world, host).files.get(`${path}.json`)
+    return JSON.parse(typeof manifest === 'string' ? manifest : '{}')
   })
   const isComparable = ['revision', 'version', 'compactRevision'].every(
     (field) => own[field] === other[field],

@@ -28,7 +28,8 @@ export async function followOnce(session: Session, survey: Survey): Promise<'fol
     judge.atAllClear()
     return 'ended'
   }
-  const [, unseen = ''] = /data on ([h\d, ]+) cannot be reached.*gone for good, run etcd-accept-loss/.exec(next.text) ?? []
+  const [, unseen = ''] =
+    /data on ([h\d, ]+) cannot be reached.*gone for good, run etcd-accept-loss/.exec(next.text) ?? []
   const isGone = unseen.split(', ').every((host) => judge.confirmedOff.has(host))
   if (isGone && (await session.run('etcd-accept-loss')).kind === 'done') return 'followed'
   const work = next.kind === 'person' && (await doManualWork(session, survey))

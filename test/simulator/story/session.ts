@@ -263,6 +263,8 @@ export class Session {
     const clusters = new Set(this.judge.writes.map(({ clusterId }) => clusterId))
     if (source) {
       reach('sources', source)
+      const [, rare] = /rebuild it from (?:the|a) (database|directory)/.exec(approval?.brief ?? '') ?? []
+      if (rare) reach('sources', rare)
       run.sources.add(source)
       run.sourceHost = approval?.harm?.source?.split(':')[0] ?? ''
     }

@@ -5,11 +5,11 @@ import { noHistory } from '../../../activities/etcd/backup/history/copy.ts'
 import { Lineage, type TimelineRecord } from '../../../activities/etcd/backup/snapshots/timeline.ts'
 import type { Observation } from '../../../activities/etcd/diagnosis/observe/observation.ts'
 import { hostsThat } from '../../../activities/etcd/diagnosis/rules/recovery.ts'
-import { approvalOf } from '../../../activities/etcd/recovery/decision/approval.ts'
-import { decide } from '../../../activities/etcd/recovery/decision/decide.ts'
+import { approvalFor } from '../../../activities/etcd/recovery/decision/approval.ts'
+import { decideRecovery } from '../../../activities/etcd/recovery/decision/decide.ts'
 import { type RecoveryRequest, recoveryRequest } from '../../../activities/etcd/recovery/decision/decision.ts'
 import { restoreInputsOf } from '../../../activities/etcd/recovery/decision/restore-inputs.ts'
-import { resultOf } from '../../../activities/etcd/recovery/decision/result.ts'
+import { recoveryResultOf } from '../../../activities/etcd/recovery/decision/result.ts'
 import { evidence, revise, type Revised } from '../../../activities/etcd/recovery/decision/revise.ts'
 import { compareCopies } from '../../../activities/etcd/recovery/survey/compare-copies.ts'
 import {
@@ -20,7 +20,7 @@ import {
   type SurvivorCopy,
   survivorCopy,
 } from '../../../activities/etcd/recovery/survey/copy.ts'
-import { diagnosisOf } from '../../../activities/etcd/recovery/survey/diagnosis.ts'
+import { diagnoseOutage } from '../../../activities/etcd/recovery/survey/diagnosis.ts'
 import { findDataInPlace } from '../../../activities/etcd/recovery/survey/find-data.ts'
 import { hostViewOf } from '../../../activities/etcd/recovery/survey/host-view.ts'
 import { identifyCluster, standingAmong } from '../../../activities/etcd/recovery/survey/standing.ts'
@@ -111,7 +111,7 @@ export async function surveyOf(
   const { recoverable: lost, lost: verdict, why, voters } = seen.quorum
   return outage({
     ...{ lost, verdict, why, voters, clusterId },
-    diagnosis: diagnosisOf(seen),
+    diagnosis: diagnoseOutage(seen),
     hosts: seen.hosts.map(hostViewOf),
     unreachable: seen.hosts.filter(({ reachable }) => !reachable).map(({ host }) => host),
     startable: hostsThat(seen, 'startable').map(({ host }) => host),
@@ -120,14 +120,14 @@ export async function surveyOf(
 }
 
 function rendered(now: Revised, announced?: readonly string[]) {
-  const question = approvalOf(now, announced)
+  const question = approvalFor(now, announced)
   return {
     ...now,
     question,
     codes: question.consequences.map(({ code }) => code),
     brief: shortForm(question.consequences).join('\n'),
     restore: restoreInputsOf(now),
-    result: resultOf(now),
+    result: recoveryResultOf(now),
   }
 }
 
@@ -139,7 +139,7 @@ export function decided(
   request: Partial<RecoveryRequest> = {},
   ...found: readonly object[]
 ) {
-  const decision = decide(seen, recoveryRequest.parse({ cluster: 'demo', ...request }))
+  const decision = decideRecovery(seen, recoveryRequest.parse({ cluster: 'demo', ...request }))
   const plan = { hosts: ['h1'], outlook: 'etcd-1 on h1.' }
   return found.reduce<ReturnType<typeof rendered>>(
     (before, more) => rendered(revise(before, evidenceOf(more)), before.question.announced),

@@ -20,7 +20,6 @@ import { pipeTo } from '../../../host/ssh/streams.ts'
 import { streamOf } from './unpack.ts'
 import { clientUrl } from '../../../../dsl/etcd/layout.ts'
 import { sha256Of } from '../../../common/sha256.ts'
-import { exceeds } from '../history/place.ts'
 import { readClusterTime } from './clock.ts'
 
 /** A verified snapshot on the host that took it. */
@@ -100,7 +99,7 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   // A retry reattaches to the first attempt's job and uses that job's start time. Earlier releases did not print the
   // start time.
   const takenAt = /^begun (.+)$/m.exec(stdout)?.[1] ?? begunAt
-  const lags = exceeds(read?.revision, Math.max(1, facts.revision))
+  const lags = Math.max(1, facts.revision) < (read?.revision ?? 0)
   if (cluster.managed?.loadBalanced && takenAt === begunAt && lags)
     throw new ActionError(
       'The load balancer chose a member that lags, so the snapshot is out of date. Try again.',

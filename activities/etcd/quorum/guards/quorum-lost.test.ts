@@ -73,34 +73,23 @@ test.each<[string, string, number | undefined, boolean]>([
 })
 
 /** Members that are not listed in a row respond but have no leader. */
-test.each<
-  [
-    silent: readonly SilenceFinding['state'][],
-    voters: number,
-    lost: string,
-    recoverable: boolean,
-    unread: boolean,
-  ]
->([
-  [[], 3, 'yes', true, false],
-  [['down', 'down'], 3, 'yes', true, false],
-  [['stalled', 'stalled'], 3, 'yes', true, true],
-  [['down', 'down', 'unseen'], 3, 'yes', true, false],
-  [['down', 'unread'], 3, 'yes', true, false],
-  [['unseen', 'unseen'], 3, 'unknown', true, false],
-  [['unread', 'unseen', 'unseen'], 3, 'unknown', true, false],
-  [['unread', 'unread'], 3, 'unknown', false, true],
-  [['unread', 'unread'], 5, 'yes', true, false],
-  [['unread'], 1, 'unknown', false, true],
-  [['alive', 'down', 'down'], 3, 'unknown', false, false],
-  [['alive', 'alive', 'alive'], 3, 'unknown', false, true],
-])(
-  'silent members that are %j, of %i: lost is %s',
-  (states, voters, lost, recoverable, majorityRunsUnread) => {
-    const findings = states.map((state, at) => ({ state, host: `h${at + 1}`, why: `${state}.` }))
-    expect(judgeQuorum(voters, findings)).toMatchObject({ lost, recoverable, majorityRunsUnread })
-  },
-)
+test.each<[silent: readonly SilenceFinding['state'][], voters: number, lost: string, recoverable: boolean]>([
+  [[], 3, 'yes', true],
+  [['down', 'down'], 3, 'yes', true],
+  [['stalled', 'stalled'], 3, 'yes', true],
+  [['down', 'down', 'unseen'], 3, 'yes', true],
+  [['down', 'unread'], 3, 'yes', true],
+  [['unseen', 'unseen'], 3, 'unknown', true],
+  [['unread', 'unseen', 'unseen'], 3, 'unknown', true],
+  [['unread', 'unread'], 3, 'unknown', false],
+  [['unread', 'unread'], 5, 'yes', true],
+  [['unread'], 1, 'unknown', false],
+  [['alive', 'down', 'down'], 3, 'unknown', false],
+  [['alive', 'alive', 'alive'], 3, 'unknown', false],
+])('silent members that are %j, of %i: lost is %s', (states, voters, lost, recoverable) => {
+  const findings = states.map((state, at) => ({ state, host: `h${at + 1}`, why: `${state}.` }))
+  expect(judgeQuorum(voters, findings)).toMatchObject({ lost, recoverable })
+})
 
 test('a voter on an unlisted host counts as unknown', () => {
   const h2 = { host: 'h2', why: 'h2 is silent.' }

@@ -31,10 +31,6 @@ export interface QuorumVerdict {
   readonly voters: number
   /** The hosts of members whose state could not be determined. */
   readonly unseen: readonly string[]
-  /**
-   * True if etcd is running on a majority of hosts but not reporting its state. Those hosts may have the newest data.
-   */
-  readonly majorityRunsUnread: boolean
 }
 
 /**
@@ -96,7 +92,6 @@ export const unasked = (voters: number, why: string): QuorumVerdict => ({
   recoverable: false,
   voters,
   unseen: [],
-  majorityRunsUnread: false,
 })
 
 /**
@@ -217,7 +212,6 @@ export function judgeQuorum(
   const facts = {
     voters,
     unseen: open.map(({ host }) => host),
-    majorityRunsUnread: that('alive', 'unread', 'stalled').length >= quorum,
   }
   const whys = (some: readonly SilenceFinding[]): string =>
     [

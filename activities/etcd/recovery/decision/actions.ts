@@ -3,11 +3,11 @@ import { shortForm } from '../../../../views/run/consequences.ts'
 import { asJson } from '../../../common/as-json.ts'
 import { definePureAction } from '../../../engine/action/pure-action.ts'
 import { survey } from '../survey/survey-view.ts'
-import { decide } from './decide.ts'
-import { approvalOf, approval } from './approval.ts'
+import { decideRecovery } from './decide.ts'
+import { approvalFor, approval } from './approval.ts'
 import { decision, recoveryRequest } from './decision.ts'
 import { restoreInputs, restoreInputsOf } from './restore-inputs.ts'
-import { recordOf, recoveryResult, resultOf } from './result.ts'
+import { auditRecordOf, recoveryResult, recoveryResultOf } from './result.ts'
 import { evidence, revise, revised } from './revise.ts'
 
 export const recoverDecide = definePureAction({
@@ -19,7 +19,7 @@ export const recoverDecide = definePureAction({
   input: recoveryRequest.extend({ survey: survey.describe('The output of recover.survey') }),
   output: decision,
   example: { cluster: 'demo', way: 'survivor' },
-  compute: ({ survey: seen, ...request }) => decide(seen, request),
+  compute: ({ survey: seen, ...request }) => decideRecovery(seen, request),
 })
 
 export const recoverRevise = definePureAction({
@@ -46,7 +46,7 @@ export const recoverRevise = definePureAction({
   example: { cluster: 'demo' },
   compute: ({ cluster: _cluster, decision: { question: earlier, ...before }, ...found }) => {
     const now = revise(before, found)
-    const question = approvalOf(now, earlier?.announced)
+    const question = approvalFor(now, earlier?.announced)
     const essence = ['change', 'loss'].flatMap(
       (kind) => question.consequences.find((one) => one.kind === kind) ?? [],
     )
@@ -56,8 +56,8 @@ export const recoverRevise = definePureAction({
       question,
       outlook,
       restore: restoreInputsOf(now),
-      result: resultOf(now),
-      record: asJson(recordOf(now)),
+      result: recoveryResultOf(now),
+      record: asJson(auditRecordOf(now)),
     }
   },
 })

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { consequenceList } from '../../../common/consequence-schema.ts'
 import { isRestoring, wayOf } from './decision.ts'
 import { evidenceText } from './evidence-text.ts'
-import { consequencesOf } from './question.ts'
+import { listConsequences } from './question.ts'
 import type { Revised } from './revise.ts'
 import { isCutShort } from './warnings.ts'
 
@@ -40,9 +40,9 @@ const names = {
   snapshot: 'recover from a snapshot',
 }
 
-export function approvalOf(now: Revised, announced?: readonly string[]): z.output<typeof approval> {
+export function approvalFor(now: Revised, announced?: readonly string[]): z.output<typeof approval> {
   const { request, source, situation, stopsFirst, loss } = now
-  const consequences = consequencesOf(now)
+  const consequences = listConsequences(now)
   const risks = [
     ...consequences.flatMap(({ kind, code }) => (['change', 'warning', 'loss'].includes(kind) ? code : [])),
     ...(loss.kind === 'none' ? [] : ['some-loss']),

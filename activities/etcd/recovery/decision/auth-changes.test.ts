@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals'
 import { asJson } from '../../../common/as-json.ts'
 import { withBlanks } from '../../../common/blank.ts'
 import { authStateIn } from '../../access/database/auth-state.ts'
-import { approvalOf } from './approval.ts'
-import { resultOf } from './result.ts'
+import { approvalFor } from './approval.ts'
+import { recoveryResultOf } from './result.ts'
 import { revised } from './revise.ts'
 
 /** Users are written as NAME or NAME=CHECKSUM. */
@@ -38,12 +38,12 @@ function outcomeOf({ manifest, snapshot, members = [], backup, login, source, ..
     progress: { snapshot: snapshot && { own: true, auth: snapshot } },
   }
   const decision = revised.parse(withBlanks(revised, asJson(given)))
-  const { consequences, isApproved } = approvalOf(decision)
+  const { consequences, isApproved } = approvalFor(decision)
   return {
     isApproved,
     warnings: consequences.flatMap(({ kind, code }) => (kind === 'warning' ? code : [])),
     note: consequences.find(({ code }) => code === 'users-replaced')?.text ?? '',
-    commands: resultOf(decision).todo.flatMap((line) => /etcdctl (.*)/.exec(line)?.[1] ?? []),
+    commands: recoveryResultOf(decision).todo.flatMap((line) => /etcdctl (.*)/.exec(line)?.[1] ?? []),
   }
 }
 

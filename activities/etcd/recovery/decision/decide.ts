@@ -1,22 +1,22 @@
 import { RefusedError } from '../../../common/failure.ts'
 import { sentences } from '../../../engine/action/finding.ts'
 import { quorumOf } from '../../quorum/status/serving.ts'
-import { backupCopy, type Copy, copyName, copyText, isInPlace } from '../survey/copy.ts'
+import { backupCopy, type Copy, nameCopy, describeCopy, isInPlace } from '../survey/copy.ts'
 import { atPoint } from '../survey/find-backups.ts'
 import type { RecoverySurvey } from '../survey/survey-view.ts'
 import {
-  commandFor,
-  type Decision,
+  commandForCopy,
+  type RecoveryDecision,
   isNamed,
   recoverCommand,
   type RecoveryRequest,
-  type Source,
+  type ChosenSource,
 } from './decision.ts'
 import { bestOfEach, includes } from './histories.ts'
 import { assessLoss } from './loss.ts'
 
 /** Decides how to recover: the least that works. Throws `RefusedError` if nothing does, or if a person must choose. */
-export function decide(survey: RecoverySurvey, request: RecoveryRequest): Decision {
+export function decideRecovery(survey: RecoverySurvey, request: RecoveryRequest): RecoveryDecision {
   const situation = situationOf(survey, request)
   const { source, because } =
     situation === 'serving'
@@ -38,17 +38,17 @@ export function decide(survey: RecoverySurvey, request: RecoveryRequest): Decisi
 }
 
 /** True for the sources that are read from a member's files. */
-const isRead = ({ kind }: Source): boolean => kind === 'survivor' || kind === 'database'
+const isRead = ({ kind }: ChosenSource): boolean => kind === 'survivor' || kind === 'database'
 
 export const refusal = (why: string) => new RefusedError(why, { code: 'restore-impossible' })
 
-const starting = (hosts: readonly string[], putBack: RecoverySurvey['setAside'] = []): Source => ({
+const starting = (hosts: readonly string[], putBack: RecoverySurvey['setAside'] = []): ChosenSource => ({
   kind: 'start',
   hosts: [...hosts],
   putBack,
 })
 
-function situationOf(survey: RecoverySurvey, request: RecoveryRequest): Decision['situation'] {
+function situationOf(survey: RecoverySurvey, request: RecoveryRequest): RecoveryDecision['situation'] {
   const { cluster, accepts, host, directory, snapshotHost, snapshotPath, way } = request
   const { lost, verdict, why, diagnosis, controlPlane } = survey
   if ((snapshotHost === '') !== (snapshotPath === ''))
@@ -106,8 +106,8 @@ function requireStoppable({ hosts }: RecoverySurvey, { cluster }: RecoveryReques
   return 'replace'
 }
 
-type Question = Pick<Decision, 'survey' | 'request' | 'situation'>
-type Choice = Pick<Decision, 'source' | 'because'>
+type Question = Pick<RecoveryDecision, 'survey' | 'request' | 'situation'>
+type Choice = Pick<RecoveryDecision, 'source' | 'because'>
 
 export function chooseSource(question: Question): Choice {
   const { survey, request, situation } = question
@@ -144,7 +144,7 @@ export function chooseSource(question: Question): Choice {
 }
 
 /** Old errors stay in etcd's log after a repair, so they do not block a start that an operator asks for. */
-function forcedStart({ copies, hosts, clusterId, diagnosis }: RecoverySurvey): Source {
+function forcedStart({ copies, hosts, clusterId, diagnosis }: RecoverySurvey): ChosenSource {
   const isStopped = (host: string) =>
     copies.some((one) => one.host === host && isInPlace(one) && !one.isRunning && one.clusterId === clusterId)
   const stopped = hosts.filter(({ host, member }) => member !== '' && isStopped(host)).map(({ host }) => host)
@@ -162,7 +162,7 @@ function losslessStart({
   setAside,
   diagnosis,
   voters,
-}: RecoverySurvey): Source | undefined {
+}: RecoverySurvey): ChosenSource | undefined {
   const isOfMember = ({ host }: Copy) => hosts.some((one) => one.host === host && one.member !== '')
   const isPutBack = (one: Copy) => setAside.some(({ host, path }) => host === one.host && path === one.path)
   const candidates = copies.filter(({ standing }) => standing === 'candidate')
@@ -203,9 +203,8 @@ function chooseCopy(question: Question): Choice {
     way === 'recommended' && situation !== 'down'
       ? ['candidate']
       : ['candidate', 'served', 'unfinished', 'foreign']
-  const [eligible = []] = tiers
-    .map((tier) => wanted.filter(({ standing }) => standing === tier))
-    .filter((some) => some.length > 0)
+  const tier = tiers.find((each) => wanted.some(({ standing }) => standing === each))
+  const eligible = wanted.filter(({ standing }) => standing === tier)
   const best = bestOfEach(eligible, copies)
   const [source] = best
   if (!source) throw refusal(whyNoSource(question))
@@ -232,10 +231,10 @@ function restoredFromUnknown(source: Copy, { survey, request }: Question): reado
 }
 
 const optionsText = (request: RecoveryRequest, copies: readonly Copy[]): string =>
-  copies.map((one) => `For ${copyText(one)}, run ${commandFor(request, one)}.`).join(' ')
+  copies.map((one) => `For ${describeCopy(one)}, run ${commandForCopy(request, one)}.`).join(' ')
 
 function reasonFor(source: Copy, { survey, request, situation }: Question): string {
-  const subject = copyName(source).replace('the', 'The')
+  const subject = nameCopy(source).replace('the', 'The')
   if (request.way !== 'recommended') return `${subject} is the best for way=${request.way}.`
   if (situation === 'replace') return `${subject} has writes that ${request.cluster} has lost.`
   if (source.revision === undefined)

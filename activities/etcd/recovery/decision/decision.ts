@@ -64,17 +64,17 @@ export const decision = z.object({
 })
 
 export type RecoveryRequest = z.output<typeof recoveryRequest>
-export type Decision = z.output<typeof decision>
-export type Source = Decision['source']
+export type RecoveryDecision = z.output<typeof decision>
+export type ChosenSource = RecoveryDecision['source']
 
 /** A decision to restore. */
-export type Restoring<Kind extends Decision = Decision> = Kind & { readonly source: Copy }
+export type Restoring<Kind extends RecoveryDecision = RecoveryDecision> = Kind & { readonly source: Copy }
 
-export const isRestoring = <Kind extends Decision>(one: Kind): one is Restoring<Kind> =>
+export const isRestoring = <Kind extends RecoveryDecision>(one: Kind): one is Restoring<Kind> =>
   one.source.kind !== 'start'
 
 /** Returns the value of the input `way` that stands for a source. */
-export const wayOf = ({ kind }: Source) =>
+export const wayOf = ({ kind }: ChosenSource) =>
   kind === 'backup' ? 'snapshot' : kind === 'start' ? kind : 'survivor'
 
 export const isNamed = ({ host, snapshotPath, point }: RecoveryRequest): boolean =>
@@ -89,7 +89,7 @@ export function recoverCommand(
   return commandText({ runbook: 'etcd-recover', cluster, inputs: { ...inputs, ...confirmed } })
 }
 
-export function commandFor(request: RecoveryRequest, one: Copy): string {
+export function commandForCopy(request: RecoveryRequest, one: Copy): string {
   const { host, path } = one
   if (one.kind === 'backup') return recoverCommand(request, { snapshotHost: host, snapshotPath: path })
   return recoverCommand(request, { host, ...(one.aside && { directory: path }) })

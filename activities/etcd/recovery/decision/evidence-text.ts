@@ -1,13 +1,13 @@
 import { sentences } from '../../../engine/action/finding.ts'
-import { type Copy, copyText, isInPlace, placeOf } from '../survey/copy.ts'
+import { type Copy, describeCopy, isInPlace, placeOf } from '../survey/copy.ts'
 import type { HostView } from '../survey/survey-view.ts'
-import { type Decision, isRestoring, wayOf } from './decision.ts'
+import { type RecoveryDecision, isRestoring, wayOf } from './decision.ts'
 import { bestOfEach } from './histories.ts'
 import { assessLoss } from './loss.ts'
-import { lossText } from './question.ts'
+import { describeLoss } from './question.ts'
 
 /** Describes the hosts and the copies that were not chosen, one per line. */
-export function evidenceText(decision: Decision): string {
+export function evidenceText(decision: RecoveryDecision): string {
   const { survey, request, source, because } = decision
   const { hosts, copies, unlisted, unknown } = survey
   if (request.point || decision.situation === 'serving') return ''
@@ -23,7 +23,7 @@ export function evidenceText(decision: Decision): string {
     ...(['survivor', 'snapshot'] as const).flatMap((way) =>
       [way, 'start'].includes(wayOf(source)) ? [] : alternative(decision, way),
     ),
-    ...unused.map((one) => `Not proposed: ${copyText(one)}, ${reasons[one.standing]}.`),
+    ...unused.map((one) => `Not proposed: ${describeCopy(one)}, ${reasons[one.standing]}.`),
     ...(unused.length > 0
       ? ['To use one of those, name it in the inputs host and directory, or snapshotHost and snapshotPath.']
       : []),
@@ -42,14 +42,14 @@ const reasons: Readonly<Partial<Record<Copy['standing'], string>>> = {
   unused: 'which the cluster has gone on without',
 }
 
-function alternative(decision: Decision, way: 'survivor' | 'snapshot'): readonly string[] {
+function alternative(decision: RecoveryDecision, way: 'survivor' | 'snapshot'): readonly string[] {
   const { copies } = decision.survey
   const wanted = copies.filter((one) => one.standing === 'candidate' && wayOf(one) === way)
   if (wanted.length === 0)
     return decision.situation === 'down' ? [`Recovery from a ${way} is not possible.`] : []
   return bestOfEach(wanted, copies).map((source) => {
     const other = { ...decision, source }
-    const lost = lossText({ ...other, ...assessLoss(other) }) || 'No acknowledged writes will be lost.'
+    const lost = describeLoss({ ...other, ...assessLoss(other) }) || 'No acknowledged writes will be lost.'
     return `Recovery from a ${way} (${placeOf(source)}${source.revision ? `, revision ${source.revision}` : ''}) loses: ${lost}`
   })
 }

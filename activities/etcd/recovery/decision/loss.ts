@@ -3,13 +3,13 @@ import { sentences } from '../../../engine/action/finding.ts'
 import { quorumOf } from '../../quorum/status/serving.ts'
 import { type Copy, isInPlace, placeOf, type SurvivorCopy } from '../survey/copy.ts'
 import type { RecoverySurvey } from '../survey/survey-view.ts'
-import type { Decision } from './decision.ts'
+import type { RecoveryDecision } from './decision.ts'
 import { bestOfEach, includes } from './histories.ts'
 
-type Chosen = Pick<Decision, 'request' | 'survey' | 'situation' | 'source'>
+type Chosen = Pick<RecoveryDecision, 'request' | 'survey' | 'situation' | 'source'>
 
 /** Works out which writes a source lacks, and which other histories it gives up. */
-export function assessLoss(chosen: Chosen): Pick<Decision, 'loss' | 'givenUp'> {
+export function assessLoss(chosen: Chosen): Pick<RecoveryDecision, 'loss' | 'givenUp'> {
   const { request, survey, situation, source } = chosen
   if (source.kind === 'start') return assessStart(chosen)
   if (request.point) {
@@ -38,7 +38,7 @@ function isAtStake(one: Copy, { lastBackupAt = '' }: RecoverySurvey): boolean {
   return one.standing === 'served' || (one.standing === 'candidate' && one.revision !== undefined)
 }
 
-function assessStart({ survey, situation }: Chosen): Pick<Decision, 'loss' | 'givenUp'> {
+function assessStart({ survey, situation }: Chosen): Pick<RecoveryDecision, 'loss' | 'givenUp'> {
   const { copies, diagnosis, hosts, hasLostWrites } = survey
   if (situation === 'serving') return { loss: { kind: 'none' }, givenUp: [] }
   const own = copies.filter(
@@ -51,7 +51,8 @@ function assessStart({ survey, situation }: Chosen): Pick<Decision, 'loss' | 'gi
     !own.some((member) => includes(member, one, copies)) &&
     ((one.kind === 'backup' && one.isOfStop) || own.every(({ versus }) => versus[placeOf(one)] === 'lacks'))
   const givenUp = copies.filter((one) => one.kind === 'backup' && isAtStake(one, survey) && isLacked(one))
-  const reached = Math.max(...own.map(({ revision = Infinity }) => revision))
+  const revisions = own.flatMap(({ revision }) => revision ?? [])
+  const reached = revisions.length > 0 ? Math.max(...revisions) : Infinity
   const isAhead = (one: Copy) =>
     one.kind === 'backup' &&
     one.standing === 'candidate' &&
@@ -93,7 +94,7 @@ function whyIncomparable({ request, survey, situation }: Chosen, source: Copy, g
 }
 
 /** True if the source has every write that was acknowledged before it ends. */
-export const isContinuous = (chosen: Chosen & Pick<Decision, 'givenUp'>): boolean =>
+export const isContinuous = (chosen: Chosen & Pick<RecoveryDecision, 'givenUp'>): boolean =>
   chosen.source.kind !== 'start' &&
   (Boolean(chosen.request.point) || whyIncomparable(chosen, chosen.source, chosen.givenUp) === undefined)
 

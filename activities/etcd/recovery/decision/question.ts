@@ -1,11 +1,11 @@
 import { listed } from '../../../../dsl/util/near.ts'
-import { amountText, ledUntil } from '../../../../views/recovery.ts'
+import { lostAmountText, ledUntil } from '../../../../views/recovery.ts'
 import { consequence, type FoundConsequence } from '../../../common/consequence-schema.ts'
 import { sentences } from '../../../engine/action/finding.ts'
 import { endpointConsequences } from '../../applications/clients/endpoints.ts'
-import { type Copy, copyName, copyText, databaseFile, isInPlace, placeOf } from '../survey/copy.ts'
+import { type Copy, nameCopy, describeCopy, databaseFile, isInPlace, placeOf } from '../survey/copy.ts'
 import { authNoteOf } from './auth-changes.ts'
-import { type Decision, isNamed, isRestoring, type Restoring, wayOf } from './decision.ts'
+import { type RecoveryDecision, isNamed, isRestoring, type Restoring, wayOf } from './decision.ts'
 import { includes } from './histories.ts'
 import { consequencesForLeases } from './lease-consequences.ts'
 import { entryCounts, isContinuous, knownRevision } from './loss.ts'
@@ -13,7 +13,7 @@ import type { Revised } from './revise.ts'
 import { isCutShort, warningsOf } from './warnings.ts'
 
 /** Lists what an approver must know about a recovery. Within a kind, what would be regretted most comes first. */
-export function consequencesOf(decision: Revised): FoundConsequence[] {
+export function listConsequences(decision: Revised): FoundConsequence[] {
   const { acknowledgeUnreachable: off } = decision.request
   return [
     ...problemOf(decision),
@@ -27,7 +27,12 @@ export function consequencesOf(decision: Revised): FoundConsequence[] {
   ]
 }
 
-function problemOf({ request: { cluster }, survey, situation, because }: Decision): FoundConsequence[] {
+function problemOf({
+  request: { cluster },
+  survey,
+  situation,
+  because,
+}: RecoveryDecision): FoundConsequence[] {
   const [state, details] = {
     down: [survey.verdict === 'yes' ? 'has lost quorum' : 'has no reachable quorum', survey.why],
     replace: survey.hasLostWrites
@@ -75,7 +80,7 @@ function ofStart(decision: Revised): FoundConsequence[] {
 }
 
 /** Names the copies whose own writes a recovery gives up. A backup is not called lost unless that is known. */
-function ofOtherHistories({ source, givenUp, survey }: Decision): FoundConsequence[] {
+function ofOtherHistories({ source, givenUp, survey }: RecoveryDecision): FoundConsequence[] {
   const isUnproven = (one: Copy) =>
     one.kind === 'backup' && (source.kind === 'start' || source.versus[placeOf(one)] !== 'lacks')
   const [lost, unproven] = [givenUp.filter((one) => !isUnproven(one)), givenUp.filter(isUnproven)]
@@ -88,7 +93,7 @@ function ofOtherHistories({ source, givenUp, survey }: Decision): FoundConsequen
         includes(one, other, survey.copies),
     )
     const also = isInPlace(one) ? followers.map(({ host }) => host).join(', ') : ''
-    return `${copyText(one)}${also && ` and its copy on ${also}`}`
+    return `${describeCopy(one)}${also && ` and its copy on ${also}`}`
   }
   const places = lost.map((one) => (one.kind === 'backup' ? 'a backup' : one.host))
   return [
@@ -101,7 +106,7 @@ function ofOtherHistories({ source, givenUp, survey }: Decision): FoundConsequen
     ...consequence(
       'note',
       'uncompared-backups',
-      unproven.length > 0 && `The data is not known to include ${unproven.map(copyText).join(' or ')}.`,
+      unproven.length > 0 && `The data is not known to include ${unproven.map(describeCopy).join(' or ')}.`,
     ),
   ]
 }
@@ -122,7 +127,7 @@ function ofRestore(decision: Restoring<Revised>): FoundConsequence[] {
     ...consequence(
       'loss',
       'lost-writes',
-      lossText(decision) || 'No acknowledged writes will be lost.',
+      describeLoss(decision) || 'No acknowledged writes will be lost.',
       `${briefLoss(decision)}.`,
     ),
     ...ofOtherHistories(decision),
@@ -172,7 +177,7 @@ function sourceText(decision: Restoring, source: Copy): string {
     return `rebuild the cluster from the database ${host}:${databaseFile(source)} (${at}), which has no usable log.`
   const member = memberOf(decision)
   const held = source.evidence === 'verified' ? `${at}, ${keys} keys` : `${at} or later`
-  return `rebuild the cluster from ${member ? `the data of ${member} on ${host}` : copyName(source)}${revision ? ` (${held})` : ''}.`
+  return `rebuild the cluster from ${member ? `the data of ${member} on ${host}` : nameCopy(source)}${revision ? ` (${held})` : ''}.`
 }
 
 function proposalOf(decision: Restoring): string {
@@ -186,11 +191,11 @@ function proposalOf(decision: Restoring): string {
 }
 
 /** Describes the loss in full. Returns "" if there is none. */
-export function lossText(decision: Decision): string {
+export function describeLoss(decision: RecoveryDecision): string {
   const { source, loss, survey, request } = decision
   if (loss.kind === 'none') return ''
   if (source.kind === 'start') return 'why' in loss ? loss.why : ''
-  const amount = amountText(loss, source.kind === 'survivor')
+  const amount = lostAmountText(loss, source.kind === 'survivor')
   const known = knownRevision(survey)
   const isCounted = 'count' in loss && source.kind !== 'survivor' && !request.point
   const isExact = source.kind !== 'survivor' || source.evidence === 'verified'
@@ -205,7 +210,7 @@ export function lossText(decision: Decision): string {
   )
 }
 
-function undoneText(since: Decision['request']['since'], keys: number | undefined): string {
+function undoneText(since: RecoveryDecision['request']['since'], keys: number | undefined): string {
   if (!since) return ''
   const deleted = keys === undefined ? 'all' : Math.max(0, keys - since.older)
   const written = since.names.length === 0 ? '' : ` Written since: ${since.names.join(', ')}.`

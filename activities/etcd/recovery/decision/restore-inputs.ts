@@ -3,7 +3,7 @@ import { noPoint, restorePoint } from '../../backup/continuous/point.ts'
 import { branchPoint } from '../restore/begin-timeline.ts'
 import { noneReplaced, replacedLeases } from '../restore/replace-leases.ts'
 import { databaseFile, placeOf } from '../survey/copy.ts'
-import { type Decision, isRestoring } from './decision.ts'
+import { type RecoveryDecision, isRestoring } from './decision.ts'
 import { knownRevision } from './loss.ts'
 import type { Revised } from './revise.ts'
 
@@ -31,10 +31,10 @@ export const restoreInputs = z.strictObject({
 })
 
 /** False if the data is known to have every write, so that its leases are valid. */
-export const mayLoseWrites = ({ source, loss }: Decision): boolean =>
+export const mayLoseWrites = ({ source, loss }: RecoveryDecision): boolean =>
   source.kind !== 'start' && (source.kind !== 'survivor' || loss.kind !== 'none')
 
-export const oldHostsOf = ({ survey }: Decision): string[] =>
+export const oldHostsOf = ({ survey }: RecoveryDecision): string[] =>
   survey.hosts
     .filter(
       ({ reachable, member, data, service }) =>

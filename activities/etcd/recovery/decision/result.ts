@@ -3,11 +3,11 @@ import { commandText } from '../../../../dsl/program/named-command.ts'
 import type { DecidedRecovery } from '../../../../views/recovery-decision.ts'
 import { blankOf } from '../../../common/blank.ts'
 import { problemsOf } from '../../../common/problems.ts'
-import { copyName, placeOf } from '../survey/copy.ts'
+import { nameCopy, placeOf } from '../survey/copy.ts'
 import { authTodoOf } from './auth-changes.ts'
 import { isRestoring, type Restoring, wayOf } from './decision.ts'
 import { entryCounts, isContinuous, knownRevision } from './loss.ts'
-import { completeUntil, lossText, memberOf } from './question.ts'
+import { completeUntil, describeLoss, memberOf } from './question.ts'
 import { mayLoseWrites } from './restore-inputs.ts'
 import { kubernetesOutcome, type Revised } from './revise.ts'
 
@@ -39,7 +39,7 @@ export const recoveryResult = z.strictObject({
   todo: texts.describe('What is left to do'),
 })
 
-export function resultOf(decision: Revised): z.output<typeof recoveryResult> {
+export function recoveryResultOf(decision: Revised): z.output<typeof recoveryResult> {
   const { survey, loss, progress, request } = decision
   const { restored, tried, saved = [], plan } = progress
   const source = isRestoring(decision) ? decision.source : undefined
@@ -59,7 +59,7 @@ export function resultOf(decision: Revised): z.output<typeof recoveryResult> {
     keys: source?.keys ?? -1,
     takenAt: (source?.kind === 'backup' && source.takenAt) || 'an unknown time',
     knownRevision: knownRevision(survey),
-    lost: lossText(decision),
+    lost: describeLoss(decision),
     lostCount:
       loss.kind === 'none'
         ? 0
@@ -116,11 +116,11 @@ function leftToDo({ request, survey, progress }: Restoring<Revised>, leftOut: st
 }
 
 /** Returns the form in which the audit log stores a decision. */
-export function recordOf(decision: Revised): DecidedRecovery {
+export function auditRecordOf(decision: Revised): DecidedRecovery {
   const { situation, source, loss, givenUp, request, progress } = decision
   const common = {
     quorate: 'recovery/1',
-    ...{ situation, loss, givenUp: givenUp.map(copyName) },
+    ...{ situation, loss, givenUp: givenUp.map(nameCopy) },
     members: Object.fromEntries(progress.plan.seats.map(({ member, host }) => [member, host])),
     leases: !mayLoseWrites(decision) ? 'valid' : request.keepLeases ? 'kept' : 'replaced',
   } as const

@@ -1,17 +1,17 @@
 import { z } from 'zod'
 import { restorePoint } from '../../backup/continuous/point.ts'
-import { placement } from '../restore/plan.ts'
+import { placement } from './plan.ts'
 import { replacedLeases } from '../restore/replace-leases.ts'
 import { distributed } from '../restore/snapshot-distribute.ts'
 import { verified } from '../restore/snapshot-verify.ts'
 import { triedSurvivor } from '../restore/survivor.ts'
-import { type Copy, copyName, isInPlace, placeOf, type SurvivorCopy } from '../survey/copy.ts'
+import { type Copy, nameCopy, isInPlace, placeOf, type SurvivorCopy } from '../survey/copy.ts'
 import { atPoint } from '../survey/find-backups.ts'
 import { type RecoverySurvey, survey } from '../survey/survey-view.ts'
 import { chooseSource, refusal } from './decide.ts'
 import {
-  commandFor,
-  type Decision,
+  commandForCopy,
+  type RecoveryDecision,
   decision,
   isNamed,
   isRestoring,
@@ -72,17 +72,17 @@ export const revised = decision.extend({
   progress: progress.describe('What the steps have found and done so far'),
 })
 
-export type Evidence = z.output<typeof evidence>
+export type NewEvidence = z.output<typeof evidence>
 export type Revised = z.output<typeof revised>
 
 /** Applies new evidence to a decision. Throws `RefusedError` if the recovery cannot go on. */
 export function revise(
-  before: Decision & { readonly progress?: Revised['progress'] | undefined },
-  { survey: later, point, ...more }: Evidence,
+  before: RecoveryDecision & { readonly progress?: Revised['progress'] | undefined },
+  { survey: later, point, ...more }: NewEvidence,
 ): Revised {
   const { plan, ...known } = { ...before.progress, ...more }
   if (!plan) throw new Error('A decision cannot be revised without its plan.')
-  let now: Decision = later && isRestoring(before) ? resurveyed(before, later) : before
+  let now: RecoveryDecision = later && isRestoring(before) ? resurveyed(before, later) : before
   if (isRestoring(now)) {
     const source = withEvidence(now, { ...more, point })
     const copies = now.survey.copies.map((one) => (placeOf(one) === placeOf(source) ? source : one))
@@ -95,7 +95,7 @@ export function revise(
 }
 
 /** Chooses again, once the members have stopped or the large files have been read. */
-function resurveyed(before: Restoring, later: RecoverySurvey): Decision {
+function resurveyed(before: Restoring, later: RecoverySurvey): RecoveryDecision {
   const { request, situation, survey: first, stopsFirst } = before
   if (!later.lost && (situation === 'down' || stopsFirst))
     throw refusal(`${request.cluster} may have quorum again: ${later.why} Run etcd-inspect.`)
@@ -140,7 +140,7 @@ function reread(first: RecoverySurvey, later: RecoverySurvey): Pick<RecoverySurv
   return { copies: first.copies.flatMap(update), named: first.named && [update(first.named)].flat()[0] }
 }
 
-function withEvidence(now: Restoring, { tried, point, changes, sent, snapshot }: Evidence): Copy {
+function withEvidence(now: Restoring, { tried, point, changes, sent, snapshot }: NewEvidence): Copy {
   const { source, request } = now
   if (snapshot) requireUsable(snapshot, now)
   if (source.kind === 'survivor') return tried ? opened(source, tried, now) : source
@@ -179,11 +179,11 @@ function opened(
   }
   const { memberId, revision, keys } = result
   const instead = (backup: Copy | undefined) =>
-    backup ? ` Restore the backup with ${commandFor(request, backup)}.` : ''
+    backup ? ` Restore the backup with ${commandForCopy(request, backup)}.` : ''
   const backup = copies.find(({ kind, standing }) => kind === 'backup' && standing === 'candidate')
   if (memberId !== source.memberId || revision < (source.revision ?? 0))
     throw refusal(
-      `The copy of ${copyName(source)} started with revision ${revision} and member ID ${memberId}, but the original has ${source.revision} and ${source.memberId}. Do not use this copy.${instead(backup)}`,
+      `The copy of ${nameCopy(source)} started with revision ${revision} and member ID ${memberId}, but the original has ${source.revision} and ${source.memberId}. Do not use this copy.${instead(backup)}`,
     )
   if (
     backup &&
@@ -192,7 +192,7 @@ function opened(
     (backup.revision ?? 0) > revision
   )
     throw refusal(
-      `The newest valid backup is at revision ${backup.revision}, but ${copyName(source)} is only at ${revision}. Run again with way=snapshot. To use this data anyway, set host=${source.host}.`,
+      `The newest valid backup is at revision ${backup.revision}, but ${nameCopy(source)} is only at ${revision}. Run again with way=snapshot. To use this data anyway, set host=${source.host}.`,
     )
   return { ...source, evidence: 'verified', revision, keys }
 }

@@ -1,8 +1,8 @@
 import { consequence, type FoundConsequence } from '../../../common/consequence-schema.ts'
 import { ownershipWarning } from '../../backup/snapshots/timeline.ts'
-import { type BackupCopy, type Copy, copyName, copyText, isInPlace } from '../survey/copy.ts'
+import { type BackupCopy, type Copy, nameCopy, describeCopy, isInPlace } from '../survey/copy.ts'
 import { authWarningsOf } from './auth-changes.ts'
-import { commandFor, isNamed, recoverCommand, type Restoring } from './decision.ts'
+import { commandForCopy, isNamed, recoverCommand, type Restoring } from './decision.ts'
 import { bestOfEach, includes } from './histories.ts'
 import type { Revised } from './revise.ts'
 
@@ -124,7 +124,7 @@ function ofBetterSources(decision: Restoring<Revised>): FoundConsequence[] {
     ...warning(
       'newer-survivor',
       data &&
-        `There may be newer writes in ${copyText(data)}. To use it, reject and run ${commandFor(request, data)}.`,
+        `There may be newer writes in ${describeCopy(data)}. To use it, reject and run ${commandForCopy(request, data)}.`,
       data?.revision === undefined || source.revision === undefined
         ? 'a survivor may have newer data.'
         : `a survivor is at revision ${data.revision}, this ${source.kind === 'backup' ? 'backup' : 'data'} at ${source.revision}.`,
@@ -132,7 +132,7 @@ function ofBetterSources(decision: Restoring<Revised>): FoundConsequence[] {
     ...warning(
       'backup-may-be-newer',
       saved > (source.revision ?? Infinity) &&
-        `The backups reach revision ${saved}, which is newer than ${copyName(source)}. To restore them, reject and run ${recoverCommand(request, { way: 'snapshot' })}.`,
+        `The backups reach revision ${saved}, which is newer than ${nameCopy(source)}. To restore them, reject and run ${recoverCommand(request, { way: 'snapshot' })}.`,
       'the backups have newer data.',
     ),
     ...warning(

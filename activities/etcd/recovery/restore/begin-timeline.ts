@@ -23,7 +23,10 @@ export const branchPoint = z.strictObject({
     .describe('The previous timeline of the cluster; "" if it cannot be determined from any host'),
   parent: z.string().describe('The timeline of the restored data; "" if unknown'),
   revision: z.int().describe('The last restored revision of the parent timeline'),
-  source: z.string().optional().describe('The data directory that was restored: HOST, or HOST:PATH if it had been moved aside'),
+  source: z
+    .string()
+    .optional()
+    .describe('The data directory that was restored: HOST, or HOST:PATH if it had been moved aside'),
 })
 
 const where = {

@@ -136,7 +136,15 @@ async function save({ host, status }: Serving): Promise<void> {
   const { clusterId, memberId, version, dbSizeBytes } = status
   const place = placeOn(host)
   const bytesPerSecond = await findBandwidth(context, cluster)
-  const asked = { ...place, cluster, from: name, tag: tagOf(context), dbSizeBytes, bytesPerSecond, mayLag: true }
+  const asked = {
+    ...place,
+    cluster,
+    from: name,
+    tag: tagOf(context),
+    dbSizeBytes,
+    bytesPerSecond,
+    mayLag: true,
+  }
   const taken = await takeSnapshot(context, asked)
   const source = { clusterId, memberId, version, member: memberOn(cluster, name) ?? name }
   await keepSnapshot(host, [place], { from: name, taken, bytesPerSecond, source, memberHosts: [] })

@@ -52,7 +52,7 @@ export const placedIn = ({ copies }: ClusterHistory, copy: Copy): PlacedCopy | u
     isInPlace(copy) ? kind === 'member' && host === copy.host : kind !== 'member' && path === copy.path,
   )
 
-export function sideOf(one: Examined, all: readonly Examined[], history: ClusterHistory): Side {
+export function sideOfCopy(one: Examined, all: readonly Examined[], history: ClusterHistory): Side {
   const { copy, reversals = 0 } = one
   const served = all.find((each) => isInPlace(each.copy) && each.copy.host === history.served.host)
   const placed = placedIn(history, copy)
@@ -95,9 +95,9 @@ function compare(one: Sided, other: Sided, hashes: readonly HashEvidence[]): Ver
   if (hashed(mine, theirs) ?? hashed(theirs, mine)) return 'related'
   if (mine.kind === 'backup' && theirs.kind === 'backup')
     return one.reversals === other.reversals && !mine.isOfStop && !theirs.isOfStop ? 'related' : undefined
-  const sides = [one.side, other.side]
-  if (sides.includes('alone')) return undefined
-  if (sides.includes('either') || one.side === other.side) return 'related'
+  const sides = new Set([one.side, other.side])
+  if (sides.has('alone')) return undefined
+  if (sides.has('either') || one.side === other.side) return 'related'
   return one.side === 'served' && !other.isUnproven ? 'lacks' : undefined
 }
 
@@ -109,7 +109,7 @@ export function compareCopies(
 ): Copy[] {
   const all = examined.map((one): Sided => ({
     ...one,
-    side: sideOf(one, examined, history),
+    side: sideOfCopy(one, examined, history),
     isUnproven: placedIn(history, one.copy)?.isUnproven === true,
   }))
   return all.map((one) => {

@@ -86,25 +86,25 @@ export const copy = z.discriminatedUnion('kind', [survivorCopy, databaseCopy, ba
 export type Copy = z.output<typeof copy>
 export type SurvivorCopy = z.output<typeof survivorCopy>
 export type BackupCopy = z.output<typeof backupCopy>
-export type DataCopy = Exclude<Copy, BackupCopy>
+export type DirectoryCopy = Exclude<Copy, BackupCopy>
 
-export const isInPlace = (one: Copy): one is DataCopy & { readonly aside?: undefined } =>
+export const isInPlace = (one: Copy): one is DirectoryCopy & { readonly aside?: undefined } =>
   one.kind !== 'backup' && one.aside === undefined
 
 /** Identifies a copy: HOST for a member's data, otherwise HOST:PATH. */
 export const placeOf = (one: Copy): string => (isInPlace(one) ? one.host : `${one.host}:${one.path}`)
 
 /** A `member` directory that someone has renamed is listed by itself. */
-export const databaseFile = ({ path }: DataCopy): string =>
+export const databaseFile = ({ path }: DirectoryCopy): string =>
   `${path}${/\/member[^/]+$/.test(path) ? '' : '/member'}/snap/db`
 
-export function copyName(one: Copy): string {
+export function nameCopy(one: Copy): string {
   if (one.kind === 'backup') return `the backup ${placeOf(one)}`
   return one.aside ? `the directory ${placeOf(one)}` : `the data on ${one.host}`
 }
 
 /** Describes a copy as a noun phrase. */
-export function copyText(one: Copy): string {
+export function describeCopy(one: Copy): string {
   const { revision, ownWrites, latestKeys } = one
   const backup = one.kind === 'backup' ? one : undefined
   const facts = [
@@ -115,5 +115,5 @@ export function copyText(one: Copy): string {
     ownWrites && `at least ${countOf(ownWrites, 'write')} of its own`,
     latestKeys.length > 0 && `latest keys: ${latestKeys.join(', ')}`,
   ].filter(Boolean)
-  return facts.length === 0 ? copyName(one) : `${copyName(one)} (${facts.join('; ')})`
+  return facts.length === 0 ? nameCopy(one) : `${nameCopy(one)} (${facts.join('; ')})`
 }

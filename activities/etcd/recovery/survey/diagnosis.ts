@@ -9,7 +9,7 @@ import { replaceFirst } from '../../findings/remedies.ts'
 import type { RecoverySurvey } from './survey-view.ts'
 
 /** Returns what the rules of etcd-inspect say about an outage, or about a cluster that serves the wrong data. */
-export function diagnosisOf(seen: Observation): RecoverySurvey['diagnosis'] {
+export function diagnoseOutage(seen: Observation): RecoverySurvey['diagnosis'] {
   if (seen.quorum.lost !== 'no') {
     const { finding, method } = judgeOutage(seen)
     const { code, message, remedy } = explain(finding, findingContextOf(seen))

@@ -1,13 +1,13 @@
 import { authState, byLatestAuth, readAuthState } from '../../access/database/auth-state.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { clusterOn } from '../../diagnosis/rules/standing.ts'
-import type { Circumstances } from './standing.ts'
+import type { Surroundings } from './standing.ts'
 import type { RecoverySurvey } from './survey-view.ts'
 
 /** Finds the cluster's last authentication settings. The members' files have them even without quorum or a login. */
 export async function findAuth(
   { context, cluster }: ClusterScope,
-  { seen, found, clusterId }: Circumstances,
+  { seen, found, clusterId }: Surroundings,
 ): Promise<RecoverySurvey['auth']> {
   const read = seen.hosts
     .filter(({ reachable, data }) => reachable && data === 'there')

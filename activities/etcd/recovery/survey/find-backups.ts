@@ -8,7 +8,7 @@ import type { Repository } from '../../backup/snapshots/repository.ts'
 import { type Backup, findBackups, knownDefect } from '../../backup/snapshots/store.ts'
 import type { Lineage } from '../../backup/snapshots/timeline.ts'
 import { type BackupView, byPreference, describeBackups } from '../../backup/snapshots/view.ts'
-import { findSnapshot } from '../restore/named-snapshot.ts'
+import { findSnapshot } from './named-snapshot.ts'
 import type { Examined } from './compare-copies.ts'
 import { type BackupCopy, backupCopy } from './copy.ts'
 

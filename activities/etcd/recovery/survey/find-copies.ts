@@ -4,12 +4,12 @@ import type { RestorePoint } from '../../backup/continuous/point.ts'
 import { lostCopies, noHistory } from '../../backup/history/copy.ts'
 import { lineageIn } from '../../backup/history/expected.ts'
 import { setAsideByRestore } from '../../diagnosis/observe/moves.ts'
-import { compareCopies, type Examined, sideOf } from './compare-copies.ts'
-import { compareHashes } from './compare-hashes.ts'
+import { compareCopies, type Examined, sideOfCopy } from './compare-copies.ts'
+import { hashCopies } from './hash-copies.ts'
 import { type Copy, isInPlace, placeOf } from './copy.ts'
 import { examineSnapshot, findBestBackups, findSnapshotsOfStops } from './find-backups.ts'
 import { findDataInPlace, type FoundData, listAside, withDatabase, withLog } from './find-data.ts'
-import { type Circumstances, standingAmong, standingInLineage } from './standing.ts'
+import { type Surroundings, standingAmong, standingInLineage } from './standing.ts'
 
 export interface CopySearch {
   /** The copy that an operator has named. At most one of `path` and `directory` is set. */
@@ -22,7 +22,7 @@ export interface CopySearch {
 }
 
 /** Finds and compares all copies of the cluster's data. Reads a database only if a decision can depend on it. */
-export async function findCopies(scope: ClusterScope, around: Circumstances, search: CopySearch) {
+export async function findCopies(scope: ClusterScope, around: Surroundings, search: CopySearch) {
   const { seen, found } = around
   const { named, verify, mostBytes } = search
   const history = seen.history ?? noHistory
@@ -42,7 +42,7 @@ export async function findCopies(scope: ClusterScope, around: Circumstances, sea
   const isNamed = ({ copy }: Examined) =>
     placeOf(copy) === [named.host, named.path || named.directory].filter(Boolean).join(':')
   const listed = [...backups.copies, ...ofStops]
-  const [own] = listed.filter(isNamed)
+  const own = listed.find(isNamed)
   // A snapshot that is named is restored without later changes.
   const kept = snapshot && own && own.copy.revision === snapshot.copy.revision
   const first = [
@@ -72,8 +72,8 @@ export async function findCopies(scope: ClusterScope, around: Circumstances, sea
   const isInDoubt =
     search.comparesMembers ||
     ofStops.length + setAsideByRestore(seen.hosts).length > 0 ||
-    all.some((one) => one.copy.standing === 'candidate' && sideOf(one, all, history) === 'apart')
-  const hashes = await compareHashes(scope, seen.hosts, all, {
+    all.some((one) => one.copy.standing === 'candidate' && sideOfCopy(one, all, history) === 'apart')
+  const hashes = await hashCopies(scope, seen.hosts, all, {
     isInDoubt,
     isDown: seen.quorum.recoverable,
     ofMembers: search.comparesMembers,
@@ -92,7 +92,7 @@ const dependsOnChanges = (revisions: readonly (number | undefined)[], point: Res
   revisions.every((one = 0) => one < point.revision) &&
   revisions.some((one = Infinity) => one > point.snapshotRevision)
 
-async function findData(scope: ClusterScope, around: Circumstances, { named, readsAside }: CopySearch) {
+async function findData(scope: ClusterScope, around: Surroundings, { named, readsAside }: CopySearch) {
   const unknown: string[] = []
   const findAside = async (host: string): Promise<readonly FoundData[]> => {
     const target = etcdHost({ ...scope, host }, scope.context)
@@ -120,7 +120,7 @@ async function findData(scope: ClusterScope, around: Circumstances, { named, rea
   return { copies: [...inPlace.map(placed), ...aside.flat()], unknown }
 }
 
-function withAncestry(one: Examined, { found }: Circumstances): Examined {
+function withAncestry(one: Examined, { found }: Surroundings): Examined {
   const { clusterId, timeline } = one.copy
   if (clusterId === undefined) return one
   const lineage = lineageIn(found, clusterId)
@@ -132,7 +132,7 @@ function withAncestry(one: Examined, { found }: Circumstances): Examined {
 }
 
 /** The source of an earlier restore is of no use as long as a copy of the restored cluster is left. */
-const isWorthReading = (copy: Copy, all: readonly Examined[], { clusterId, found }: Circumstances): boolean =>
+const isWorthReading = (copy: Copy, all: readonly Examined[], { clusterId, found }: Surroundings): boolean =>
   copy.standing === 'candidate' &&
   (!found.lineage.eras
     .slice(1)

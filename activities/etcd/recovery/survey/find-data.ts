@@ -8,18 +8,18 @@ import { listMovedLogs } from '../../backup/history/moved-aside.ts'
 import type { Observation, ObservedHost } from '../../diagnosis/observe/observation.ts'
 import { classifyHost, clusterOn } from '../../diagnosis/rules/standing.ts'
 import type { Examined } from './compare-copies.ts'
-import type { DataCopy } from './copy.ts'
+import type { DirectoryCopy } from './copy.ts'
 
 /** Finds the data directories on the hosts: those of etcd, and those that a run or a person has moved aside. */
 
-export type FoundData = Examined<DataCopy>
+export type FoundData = Examined<DirectoryCopy>
 
 const plain = {
   standing: 'candidate',
   evidence: 'claimed',
   latestKeys: [],
   versus: {},
-} satisfies Partial<DataCopy>
+} satisfies Partial<DirectoryCopy>
 
 /** Returns the usable data in each host's data directory. The logs of healthy followers are not read. */
 export async function findDataInPlace(scope: ClusterScope, seen: Observation): Promise<readonly FoundData[]> {

@@ -16,7 +16,7 @@ import { withHistory } from '../../diagnosis/observe/history.ts'
 import { setAsideByRestore } from '../../diagnosis/observe/moves.ts'
 import { askingEachHostOnce, observe } from '../../diagnosis/observe/observe.ts'
 import { clusterOfMembers, hostsThat, mostCommon } from '../../diagnosis/rules/recovery.ts'
-import { diagnosisOf } from './diagnosis.ts'
+import { diagnoseOutage } from './diagnosis.ts'
 import { findAuth } from './find-auth.ts'
 import { findCopies } from './find-copies.ts'
 import { hostViewOf } from './host-view.ts'
@@ -146,7 +146,7 @@ async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
     lost: seen.quorum.recoverable,
     verdict: seen.quorum.lost,
     why: seen.quorum.why,
-    diagnosis: diagnosisOf(seen),
+    diagnosis: diagnoseOutage(seen),
     voters: seen.quorum.voters,
     members: [...(membersIn(seen.etcd) ?? [])],
     hosts: seen.hosts.map(hostViewOf),

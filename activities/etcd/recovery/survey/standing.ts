@@ -7,8 +7,8 @@ import { setAsideByRestore, setAsideMs } from '../../diagnosis/observe/moves.ts'
 import type { Observation } from '../../diagnosis/observe/observation.ts'
 import { mostCommon } from '../../diagnosis/rules/recovery.ts'
 import { clusterOn, isUnmounted } from '../../diagnosis/rules/standing.ts'
-import { compareByLog, type Examined, placedIn, sideOf } from './compare-copies.ts'
-import { type Copy, type DataCopy, isInPlace } from './copy.ts'
+import { compareByLog, type Examined, placedIn, sideOfCopy } from './compare-copies.ts'
+import { type Copy, type DirectoryCopy, isInPlace } from './copy.ts'
 
 /** Determines which copies a recovery may propose. */
 
@@ -40,7 +40,7 @@ export function identifyCluster({ hosts, quorum }: Observation, found: Backups):
   )
 }
 
-export interface Circumstances {
+export interface Surroundings {
   readonly seen: Observation
   readonly found: Repository
   readonly clusterId: string
@@ -49,13 +49,14 @@ export interface Circumstances {
 const lostIds = (history: ClusterHistory | undefined) => lostCopies(history).map(({ clusterId }) => clusterId)
 
 /** A restore from data in place moves that data aside under the key of its run. */
-const isSourceOf = ({ source, run }: TimelineRecord, { host, path, aside }: DataCopy): boolean =>
-  aside !== undefined && (source === `${host}:${path}` || (source === host && path.includes(asidePrefix({ key: run }))))
+const isSourceOf = ({ source, run }: TimelineRecord, { host, path, aside }: DirectoryCopy): boolean =>
+  aside !== undefined &&
+  (source === `${host}:${path}` || (source === host && path.includes(asidePrefix({ key: run }))))
 
 /** Returns the standing of a data directory as far as the timelines determine it. */
 export function standingInLineage(
-  copy: DataCopy,
-  { seen, found, clusterId }: Circumstances,
+  copy: DirectoryCopy,
+  { seen, found, clusterId }: Surroundings,
 ): Copy['standing'] {
   const records = found.lineage.eras.flatMap(({ id }) => found.lineage.record(id) ?? [])
   const key = memberKey({ host: copy.host, memberId: copy.memberId ?? '' })
@@ -63,9 +64,7 @@ export function standingInLineage(
   const restore = records.find(({ origin, replaces }) => origin === 'restore' && clusterIdOf(replaces) === id)
   if (records.some(({ givenUp }) => givenUp?.includes(key))) return 'given-up'
   if (id !== clusterId && restore)
-    return isSourceOf(restore, copy) && found.lineage.history.has(restore.id)
-      ? 'candidate'
-      : 'given-up'
+    return isSourceOf(restore, copy) && found.lineage.history.has(restore.id) ? 'candidate' : 'given-up'
   if (!copy.aside) return 'candidate'
   if (restore && (setAsideMs(copy.path) ?? 0) <= restore.beganMs) return 'given-up'
   const isKnown = ['', id].includes(clusterId) || lostIds(seen.history).includes(id)
@@ -81,7 +80,7 @@ const hasNeverLed = ({ copy }: Examined): boolean => copy.kind === 'survivor' &&
 export function standingAmong(
   one: Examined,
   all: readonly Examined[],
-  { seen, found }: Circumstances,
+  { seen, found }: Surroundings,
 ): Copy['standing'] {
   const { copy } = one
   const { history = noHistory, etcd, quorum, hosts } = seen
@@ -90,7 +89,7 @@ export function standingAmong(
   if (placed?.lost && copy.kind === 'backup') return 'candidate'
   if (copy.standing !== 'candidate') return copy.standing
   if (quorum.lost === 'no' && !etcd.split) {
-    const side = sideOf(one, all, history)
+    const side = sideOfCopy(one, all, history)
     const isOfLoss = lostIds(history).some((id) => id === (copy.clusterId ?? id))
     if (side === 'served' || (side === 'either' && (copy.kind === 'backup' || !isOfLoss))) return 'served'
     return isOfLoss && !hasNeverLed(one) && (copy.kind !== 'backup' || side === 'apart')

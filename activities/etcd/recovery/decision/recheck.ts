@@ -8,8 +8,8 @@ import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { askStatus } from '../../backup/snapshots/member-status.ts'
 import { asJson } from '../../../common/as-json.ts'
 import { blankOf } from '../../../common/blank.ts'
-import { type Decision, decision, isNamed } from '../decision/decision.ts'
-import { oldHostsOf } from '../decision/restore-inputs.ts'
+import { type RecoveryDecision, decision, isNamed } from './decision.ts'
+import { oldHostsOf } from './restore-inputs.ts'
 import { isInPlace } from '../survey/copy.ts'
 import { withinTime } from '../../../common/within-time.ts'
 import { type BackupLocation, backupLocations } from '../../backup/snapshots/destinations.ts'
@@ -63,7 +63,11 @@ export const recoverRecheck = defineAction({
 const [patienceMs, leastWaitMs] = [3000, 10_000]
 
 /** Looks in the destinations that the survey could not read, unless an operator has chosen the backup. */
-async function findNewerBackup(context: ActionContext, name: string, { source, request, survey }: Decision) {
+async function findNewerBackup(
+  context: ActionContext,
+  name: string,
+  { source, request, survey }: RecoveryDecision,
+) {
   if (source.kind !== 'backup' || isNamed(request)) return []
   const { unlisted, backupVerdict, rejected } = survey
   if (rejected.length === 0 && Date.now() - Date.parse(backupVerdict?.at ?? '') < leastWaitMs) return []
@@ -96,7 +100,7 @@ async function findNewerBackup(context: ActionContext, name: string, { source, r
 
 async function lookAt(
   place: EtcdHost,
-  { survey: { copies, clusterId } }: Decision,
+  { survey: { copies, clusterId } }: RecoveryDecision,
 ): Promise<{ readonly host: string; readonly hasData: boolean; readonly sign?: string }> {
   const { name, cluster: listed, remote: host, layout, context } = place
   const [status, directories] = await Promise.all([askStatus(place), readDataDirectories(host, layout)])

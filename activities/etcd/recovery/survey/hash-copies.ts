@@ -5,7 +5,7 @@ import { type ClusterScope, etcdHost } from '../../access/host/etcd-host.ts'
 import { endpointOn } from '../../backup/history/served.ts'
 import type { ObservedHost } from '../../diagnosis/observe/observation.ts'
 import { compareByLog, type Examined, type HashEvidence } from './compare-copies.ts'
-import { type DataCopy, isInPlace, placeOf } from './copy.ts'
+import { type DirectoryCopy, isInPlace, placeOf } from './copy.ts'
 
 /** Each hash reads a whole database. */
 const mostPairs = 8
@@ -47,14 +47,14 @@ function pairsToHash(all: readonly Examined[], { isInDoubt, isDown, ofMembers }:
 }
 
 /** Compares copies by the hashes of their keys. That is impossible across a compaction, or with etcdutl before 3.6. */
-export async function compareHashes(
+export async function hashCopies(
   { context, cluster }: ClusterScope,
   hosts: readonly ObservedHost[],
   all: readonly Examined[],
   wanted: Wanted,
 ): Promise<readonly HashEvidence[]> {
   const read = new Map<string, Promise<MemberHash>>()
-  const hashData = async (copy: DataCopy, revision: number): Promise<MemberHash> => {
+  const hashData = async (copy: DirectoryCopy, revision: number): Promise<MemberHash> => {
     const target = etcdHost({ cluster, host: copy.host }, context)
     const { status, version = '' } = hosts.find(({ host }) => host === copy.host) ?? {}
     const hash =

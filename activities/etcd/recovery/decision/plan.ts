@@ -13,11 +13,11 @@ import { clusterNamed } from '../../../common/look-up.ts'
 import { layoutOn } from '../../access/client/look-up.ts'
 import { refuseStaticPod } from '../../access/managers/static-pod.ts'
 import { serviceManager } from '../../access/managers/manager.ts'
-import { canRestore } from './can-restore.ts'
-import { decision, type Source } from '../decision/decision.ts'
+import { canRestore } from '../restore/can-restore.ts'
+import { decision, type ChosenSource } from './decision.ts'
 import { databaseFile } from '../survey/copy.ts'
 import { quorumOf } from '../../quorum/status/serving.ts'
-import { restoreToken } from './restore-stage.ts'
+import { restoreToken } from '../restore/restore-stage.ts'
 import { noSavedSettings, savedSettings } from '../../config/files/saved-settings.ts'
 import { endpointsOn } from '../../applications/clients/endpoints.ts'
 import { findKnownServers } from '../../applications/clients/patroni-servers.ts'
@@ -177,7 +177,7 @@ function outlookOf(
   return `${members}. The margin is ${margin}: ${meaning}.${others}`
 }
 
-function filesOf(source: Source) {
+function filesOf(source: ChosenSource) {
   if (source.kind === 'start') return {}
   const { host, path } = source
   return source.kind === 'backup'
