@@ -21,6 +21,7 @@ import { phaseAppearances, stepAppearances, stepNotes, reachText } from '../../v
 import { toneStyles, writeLines } from './view-lines.ts'
 import { shortId } from './short-id.ts'
 import { type RunLayout, runLayout } from '../../views/run/layout.ts'
+import { framed } from '../../views/run/outputs.ts'
 import { lineText } from '../../views/run/lines.ts'
 
 /** Formats a run for display: its state, its steps and, if it is waiting, the commands for making a decision. */
@@ -37,6 +38,7 @@ export function renderView(run: RunSnapshot, options: ViewOptions): readonly str
     ...endLines(run, options),
     ...recoveryView(run, options),
     ...(run.open ? [] : availabilityView(run, options)),
+    ...todoLines(run, options),
   ]
   const room =
     options.rows === undefined ? Infinity : Math.max(3, options.rows - head.length - tail.length - 1)
@@ -156,6 +158,15 @@ function endLines({ ending, recovery }: RunSnapshot, options: ViewOptions): read
     const style = toneStyles[phaseAppearances[ending.phase].tone]
     return ['', ...ending.message.split('\n').flatMap((line) => styledLines(line, style, options))]
   }
-  const lines = outputLines(ending.result.outputs, options.columns, recovery)
-  return lines.length === 0 ? [] : ['', ...lines]
+  const { warning, rest } = framed(ending.result.outputs)
+  const lines = outputLines(rest, options.columns, recovery)
+  return [
+    ...(warning ? ['', ...styledLines(`WARNING: ${warning}`, 'yellow', options)] : []),
+    ...(lines.length === 0 ? [] : ['', ...lines]),
+  ]
+}
+
+function todoLines({ ending }: RunSnapshot, { columns }: ViewOptions): readonly string[] {
+  const { todo } = framed(ending?.phase === 'done' ? ending.result.outputs : {})
+  return todo.length === 0 ? [] : ['', ...outputLines({ todo }, columns)]
 }

@@ -27,3 +27,12 @@ test('the status of a cluster that needs help is short and starts with the advic
   const lines = resultLines(adviceFirst({ summary: 'down', hosts: many, problems: many, advice: many, next }))
   expect([lines.length, lines[2]?.spans]).toEqual([7, ['line 0']])
 })
+
+test('a result begins with its warning and ends with what is left to do, however many outputs it has', () => {
+  const others = Object.fromEntries(Array.from({ length: 30 }, (_, at) => [`n${at}`, at]))
+  const lines = resultLines({ todo: ['Restart the clients.'], ...others, warning: 'Keep h2 off.' })
+  expect([lines.at(0), lines.at(-1)].map((line) => JSON.stringify(line))).toEqual([
+    expect.stringContaining('Keep h2 off.'),
+    expect.stringContaining('Restart the clients.'),
+  ])
+})

@@ -97,17 +97,33 @@ export function adviceFirst(outputs: Outputs): Outputs {
   return { summary, advice: advice.slice(0, mostAdvice), next, members: members ?? null, inTheReport: report }
 }
 
+/** Separates the outputs with which a result begins and ends: a text named `warning`, and a list named `todo`. */
+export function framed(outputs: Outputs) {
+  const { warning, todo } = outputs
+  const isFrame = ([name, value]: [string, unknown]) =>
+    (name === 'warning' && typeof value === 'string') || (name === 'todo' && Array.isArray(value))
+  return {
+    warning: typeof warning === 'string' ? warning : '',
+    todo: Array.isArray(todo) ? todo : [],
+    rest: Object.fromEntries(Object.entries(outputs).filter((entry) => !isFrame(entry))),
+  }
+}
+
 const [mostOutputs, mostItems, longest] = [20, 12, 600]
 
 /** Returns the recovery statistics and the non-empty outputs, for media with limited space. */
 export function resultLines(outputs: Outputs = {}, recovery?: Recovery): readonly Line[] {
-  const shown = outputViews(outputs, recovery).filter(({ lines }) => lines.length > 0)
+  const { warning, todo, rest } = framed(outputs)
+  const viewsOf = (some: Outputs) => outputViews(some, recovery).filter(({ lines }) => lines.length > 0)
+  const shown = viewsOf(rest)
   return [
+    ...viewsOf({ warning }).flatMap(outputLines),
     ...(recovery ? recoveryFacts(recovery) : []).map(([name, wording]) =>
       item(strong(name), `: ${wordingText(wording)}`),
     ),
     ...shown.slice(0, mostOutputs).flatMap(outputLines),
     ...(shown.length > mostOutputs ? [item(`… ${countOf(shown.length - mostOutputs, 'more output')}`)] : []),
+    ...viewsOf({ todo }).flatMap(outputLines),
   ]
 }
 

@@ -250,7 +250,7 @@ describe('the result', () => {
       expect(warning).toMatch(
         isWorkerTemporary ? /^No worker stays to fence h2.*run etcd-fence-returned -c demo/ : /^$/,
       )
-      expect(todo.join().includes('etcd-fence-returned')).toBe(isWorkerTemporary)
+      expect(todo.join()).toContain('etcd-fence-returned')
     },
   )
 

@@ -105,9 +105,7 @@ function leftToDo({ request, survey, progress }: Restoring<Revised>, leftOut: st
       plan.left.map(
         (name) => `Add ${name} again, on a spare: ${run('etcd-add-member', { name, to: 'HOST' })}`,
       ),
-      leftOut !== '' &&
-        survey.isWorkerTemporary &&
-        `When ${leftOut} can be reached again: ${run('etcd-fence-returned')}`,
+      leftOut !== '' && `When ${leftOut} can be reached again: ${run('etcd-fence-returned')}`,
       saved.length > 0 && `Look for writes worth keeping in the replaced data: ${saved.join(', ')}`,
       survey.hosts.some(({ data }) => data === 'there') &&
         `Once you no longer need the old data: ${run('etcd-clean-up')}`,
