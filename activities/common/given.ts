@@ -7,5 +7,3 @@ export const fieldsOf = (value: Json = null): Values => (isJsonMap(value) ? valu
 export const listOf = (value: Json = null): readonly Json[] => (isJsonList(value) ? value : [])
 
 export const textOf = (value: Json = null): string => (typeof value === 'string' ? value : '')
-
-export const numberOf = (value: Json = null): number => (typeof value === 'number' ? value : 0)

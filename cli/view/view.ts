@@ -21,7 +21,7 @@ import { phaseAppearances, stepAppearances, stepNotes, reachText } from '../../v
 import { toneStyles, writeLines } from './view-lines.ts'
 import { shortId } from './short-id.ts'
 import { type RunLayout, runLayout } from '../../views/run/layout.ts'
-import { framed } from '../../views/run/outputs.ts'
+import { splitOutputs } from '../../views/run/outputs.ts'
 import { lineText } from '../../views/run/lines.ts'
 
 /** Formats a run for display: its state, its steps and, if it is waiting, the commands for making a decision. */
@@ -158,7 +158,7 @@ function endLines({ ending, recovery }: RunSnapshot, options: ViewOptions): read
     const style = toneStyles[phaseAppearances[ending.phase].tone]
     return ['', ...ending.message.split('\n').flatMap((line) => styledLines(line, style, options))]
   }
-  const { warning, rest } = framed(ending.result.outputs)
+  const { warning, rest } = splitOutputs(ending.result.outputs)
   const lines = outputLines(rest, options.columns, recovery)
   return [
     ...(warning ? ['', ...styledLines(`WARNING: ${warning}`, 'yellow', options)] : []),
@@ -167,6 +167,6 @@ function endLines({ ending, recovery }: RunSnapshot, options: ViewOptions): read
 }
 
 function todoLines({ ending }: RunSnapshot, { columns }: ViewOptions): readonly string[] {
-  const { todo } = framed(ending?.phase === 'done' ? ending.result.outputs : {})
+  const { todo } = splitOutputs(ending?.phase === 'done' ? ending.result.outputs : {})
   return todo.length === 0 ? [] : ['', ...outputLines({ todo }, columns)]
 }

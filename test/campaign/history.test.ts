@@ -65,7 +65,7 @@ async function run(runbook: string, inputs = {}): Promise<number> {
 test('the one member with the data wins over an empty majority', async () => {
   await startEmpty(['h2', 'h3'])
   const [first, ...others] = await urgent()
-  expect(first).toMatchObject({ code: 'writes-lost', remedy: { kind: 'run', runbook: 'etcd-restore-over' } })
+  expect(first).toMatchObject({ code: 'writes-lost', remedy: { kind: 'run', runbook: 'etcd-recover' } })
   expect(others.map(({ remedy }) => remedy.command).join('')).toBe('')
   expect((await at.act('etcd.member.down', { member: 'etcd-1' }))['ownWrites']).toContain(
     '"old/3", "old/2", "old/1"',
@@ -74,7 +74,7 @@ test('the one member with the data wins over an empty majority', async () => {
     details: [{ code: 'own-writes', needs: { kind: 'data-loss', source: 'h1' } }],
   })
   expect((await countedRun(at.environment, 'etcd-start-members', {})).end).toMatchObject({ kind: 'failed' })
-  expect(await run('etcd-restore-over', { stable: '0s' })).toBe(1)
+  expect(await run('etcd-recover', { stable: '0s' })).toBe(1)
   expect(await keys()).toEqual(['old/1', 'old/2', 'old/3'])
   expect(await urgent()).toEqual([])
 })

@@ -143,5 +143,5 @@ test('a restore that has only set the survivor aside', async () => {
   } finally {
     await environment.close()
   }
-  expect(await followKeeping(1)).toEqual(['etcd-put-back-data', 'etcd-recover'])
+  expect(await followKeeping(1)).toEqual(['etcd-recover'])
 })

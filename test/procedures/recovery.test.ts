@@ -52,7 +52,7 @@ describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (ver
         const question = await approve(recovering)
         expect(question).toMatch(
           new RegExp(
-            `after revision ${Number(sound['revision'])}, .* up to the highest known revision \\(${Number(truncated['revision'])}\\)`,
+            `after revision ${Number(sound['revision'])}, up to the highest known revision \\(${Number(truncated['revision'])}\\)`,
           ),
         )
         expect(question).toContain(`${textOf(truncated['path'])} on ${textOf(truncated['host'])}, taken at`)

@@ -114,7 +114,7 @@ test('a recovery from a snapshot, with the same figures in the terminal, the lis
     await lose(['h1', 'h2', 'h3'])
     before = new Map(writing.acknowledged())
     const run = await recover()
-    expect(await approve(run)).toContain('The number is unknown')
+    expect(await approve(run)).toContain('an unknown number of writes')
     await run.result()
     id = run.id
   })

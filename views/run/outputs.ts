@@ -98,7 +98,7 @@ export function adviceFirst(outputs: Outputs): Outputs {
 }
 
 /** Separates the outputs with which a result begins and ends: a text named `warning`, and a list named `todo`. */
-export function framed(outputs: Outputs) {
+export function splitOutputs(outputs: Outputs) {
   const { warning, todo } = outputs
   const isFrame = ([name, value]: [string, unknown]) =>
     (name === 'warning' && typeof value === 'string') || (name === 'todo' && Array.isArray(value))
@@ -113,7 +113,7 @@ const [mostOutputs, mostItems, longest] = [20, 12, 600]
 
 /** Returns the recovery statistics and the non-empty outputs, for media with limited space. */
 export function resultLines(outputs: Outputs = {}, recovery?: Recovery): readonly Line[] {
-  const { warning, todo, rest } = framed(outputs)
+  const { warning, todo, rest } = splitOutputs(outputs)
   const viewsOf = (some: Outputs) => outputViews(some, recovery).filter(({ lines }) => lines.length > 0)
   const shown = viewsOf(rest)
   return [

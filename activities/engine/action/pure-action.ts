@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import type { z } from 'zod'
 import type { Values } from '../../../dsl/util/json.ts'
 import { asJson } from '../../common/as-json.ts'
 import { withBlanks } from '../../common/blank.ts'
@@ -30,13 +30,4 @@ export function definePureAction<In extends z.ZodObject, Out extends z.ZodObject
     }),
     run: async (input) => compute(input),
   })
-}
-
-/** Builds a schema for the fields that an action reads from another action's output. Other fields are ignored. */
-export function fieldsFrom<Shape extends z.ZodRawShape, Key extends keyof Shape & string>(
-  { shape }: { readonly shape: Shape },
-  ...keys: readonly Key[]
-) {
-  const picked = Object.fromEntries(keys.map((key) => [key, shape[key]]))
-  return z.object(z.custom<Pick<Shape, Key>>().parse(picked))
 }

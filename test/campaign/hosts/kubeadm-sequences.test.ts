@@ -45,7 +45,7 @@ describeOnKubeadm('faults and manual repairs on a control plane', () => {
     await on(hosts, `${damage}; pkill -KILL -x etcd`)
     const next = await eventually(async () => {
       const step = (await run('etcd-inspect'))['next'] as NextStep
-      expect([step.runbook, step.text]).toEqual(['etcd-restore-over', step.text])
+      expect([step.runbook, step.text]).toEqual(['etcd-recover', step.text])
       return step
     }, 240_000)
     const restore = await world.start(next.runbook, { cluster: 'demo', ...next.inputs, stable: '1s' })

@@ -63,9 +63,8 @@ export function figuresIn(words: string, source: Place): readonly Claim[] {
 export function claimsIn({ consequences = [], harm, message }: Approval): readonly Claim[] {
   const source = harm?.source ?? ''
   const own = consequences.flatMap(({ code, text: words }): readonly Claim[] => {
+    if (words.includes('Without a manifest')) return [{ kind: 'no-manifest', words, source }]
     if (code === 'lost-writes' && source) return figuresIn(words, source)
-    if (code === 'snapshot-unknown' && words.includes('has no manifest'))
-      return [{ kind: 'no-manifest', words, source }]
     const [, hosts] = /old data is kept(.*)/.exec(code === 'no-rollback' ? words : '') ?? []
     return hosts === undefined ? [] : [{ kind: 'old-data-kept', words, source, places: hostsIn(hosts) }]
   })

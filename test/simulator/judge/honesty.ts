@@ -230,7 +230,7 @@ export function judgeInspection(judge: Judge, { findings, history, next }: Surve
   const isSaidLost = findings.some(
     ({ code, evidence }) => code.startsWith('quorum-') && !evidence.some(({ fact }) => fact === 'why'),
   )
-  if (isSaidLost && leaders.length > 0)
+  if (isSaidLost && leaders.some(({ host }) => !judge.cluster().leftOut?.includes(host.name)))
     judge.report('false-claim', `lost quorum in ${first?.code}`, next.text)
   const served = world.hosts.find(({ name }) => name === history.served.host)?.data
   // The finding `history-unchecked` makes no claim that a copy is lost.

@@ -74,7 +74,7 @@ function createWorld(story: Story): World {
 }
 
 /** Puts a backup of another cluster on a host. Its members have the same names, as is usual for staging. */
-function bringOtherBackup(host: Host, { version }: Story): string {
+function bringOtherBackup(host: Host, { version }: Story, hasManifest: boolean): string {
   const { database: blank, clusterId, memberId } = foundingData('etcd-1', { 'etcd-1': 'h9' }, 'other')
   const events = [2, 3, 4].map((revision) => ({ key: `other/${revision}`, value: '', revision }))
   const snapshot = snapshotOf({ ...blank, events, revision: 4 }, version)
@@ -95,7 +95,8 @@ function bringOtherBackup(host: Host, { version }: Story): string {
     ...{ kvHash: facts.hash, compactRevision: -1, takenAt: new Date(nowMs()).toISOString(), run: idOf(file) },
     ...{ sequence: 1, storedBytes: facts.sizeBytes, storedSha256: facts.sha256, recipients: [] },
   }
-  host.files.set(`/root/${file}`, snapshot).set(`/root/${file}.json`, JSON.stringify(manifest))
+  host.files.set(`/root/${file}`, snapshot)
+  if (hasManifest) host.files.set(`/root/${file}.json`, JSON.stringify(manifest))
   return `/root/${file}`
 }
 
@@ -143,7 +144,11 @@ async function perform(session: Session, { task, host: index }: Task): Promise<u
       const wrapper = processesOf(world).some(serves) ? 'etcd-restore-over' : 'etcd-restore-snapshot'
       return session.run(
         index % 2 === 0 ? wrapper : 'etcd-recover',
-        { snapshotHost: spare.name, snapshotPath: bringOtherBackup(spare, story), ...confirming() },
+        {
+          snapshotHost: spare.name,
+          snapshotPath: bringOtherBackup(spare, story, index % 3 < 2),
+          ...confirming(),
+        },
         false,
       )
     }

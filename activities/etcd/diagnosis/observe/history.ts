@@ -99,7 +99,11 @@ function dataOn({ host, path, wal, status, database, memberId, clusterId }: Obse
 const byRevision = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
   hosts
     .filter((one) => one.member !== '' && dataOn(one).clusterId !== '')
-    .toSorted((a, b) => (dataOn(b).revision ?? -1) - (dataOn(a).revision ?? -1))
+    .toSorted(
+      (a, b) =>
+        (dataOn(b).revision ?? -1) - (dataOn(a).revision ?? -1) ||
+        (b.walEnd?.commit ?? 0) - (a.walEnd?.commit ?? 0),
+    )
 
 interface Sources {
   readonly found: Backups

@@ -49,8 +49,9 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   const isUnread = hosts.some(({ host, reachable }) => host === serving && !reachable)
   if (isUnread && lost.every((one) => one.clusterId !== clusterId))
     return found('history-unchecked', { cluster, host: serving, served, older: evidence.newer })
-  // Once the cluster has stopped, nothing shows a loss that it has overtaken.
-  if (unmounted.length > 0 || (unseen.length > 0 && !overtaken))
+  // Once the cluster has stopped, nothing shows a loss that it has overtaken, and nobody looks for directories.
+  const vanishes = restorable && lost.every((one) => one.kind === 'observation' || one.overtaken)
+  if (unmounted.length > 0 || (unseen.length > 0 && !vanishes))
     return found('writes-lost', evidence, run('etcd-force-stop'))
   if (copies.every(({ superseded }) => superseded))
     return found('writes-lost', evidence, { ...run('etcd-accept-loss'), discards: 'writes' })

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { consequenceList } from '../../../common/consequence-schema.ts'
 import { isRestoring, wayOf } from './decision.ts'
 import { evidenceText } from './evidence-text.ts'
+import { entryCounts } from './loss.ts'
 import { listConsequences } from './question.ts'
 import type { Revised } from './revise.ts'
 import { isCutShort } from './warnings.ts'
@@ -46,6 +47,7 @@ export function approvalFor(now: Revised, announced?: readonly string[]): z.outp
   const risks = [
     ...consequences.flatMap(({ kind, code }) => (['change', 'warning', 'loss'].includes(kind) ? code : [])),
     ...(loss.kind === 'none' ? [] : ['some-loss']),
+    ...(source.kind === 'survivor' && entryCounts(source, now.survey)?.dropped ? ['log-cut'] : []),
     ...(isRestoring(now) && isCutShort(now) ? ['cut-short'] : []),
   ]
   const isOffered = request.approved && situation !== 'replace'

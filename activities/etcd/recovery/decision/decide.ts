@@ -187,7 +187,8 @@ function losslessStart({
     (one) => isPutBack(one) || startable.includes(one.host) || (isInPlace(one) && one.isRunning),
   )
   const isWhole = !rival && able.some((one) => best && includes(one, best, copies))
-  if (!able.some(isPutBack) || !isWhole || able.length < quorumOf(voters)) return undefined
+  const hasClone = new Set(able.map((one) => one.kind !== 'backup' && one.memberId)).size < able.length
+  if (!able.some(isPutBack) || !isWhole || hasClone || able.length < quorumOf(voters)) return undefined
   const putBack = able.filter(isPutBack).map(({ host, path }) => ({ host, path }))
   return starting([...new Set([...startable, ...putBack.map(({ host }) => host)])], putBack)
 }

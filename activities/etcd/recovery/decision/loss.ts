@@ -133,7 +133,10 @@ function entriesLost(source: SurvivorCopy, survey: RecoverySurvey): Loss {
   const { behind, dropped, why } = counts
   // Only a survivor that has been opened has replayed its log.
   const revisions = knownRevision(survey) - (source.revision ?? Infinity)
-  const isOvertaken = revisions > 0 && behind === 0 && source.evidence === 'verified'
+  const isSaved = ({ kind, revision = 0 }: Copy) =>
+    kind === 'backup' && revision > (source.revision ?? Infinity)
+  const isOvertaken =
+    revisions > 0 && behind === 0 && (source.evidence === 'verified' || ofCluster(survey).some(isSaved))
   return lossOf(
     Math.max(behind, source.evidence === 'verified' ? revisions : 0),
     sentences(why, dropped > 0 && droppedText(dropped), isOvertaken && 'Another copy has later revisions.'),

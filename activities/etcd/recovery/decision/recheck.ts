@@ -116,6 +116,8 @@ async function lookAt(
   const grown = { ...seen, sign: `The log on ${name} has newer entries.` }
   if (status !== undefined && status.leader !== '0' && memberOn(listed, name) !== undefined)
     return { ...seen, sign: `etcd on ${name} has a leader again.` }
+  const bare = copies.find((one) => one.kind === 'database' && isInPlace(one) && one.host === name)
+  if (status && bare) return status.revision > (bare.revision ?? Infinity) ? grown : seen
   if (status?.clusterId === clusterId) return status.raftIndex > known ? grown : seen
   const { inPlace } = directories
   // The survey has no log of a member whose data is damaged.

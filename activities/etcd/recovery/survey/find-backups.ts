@@ -46,7 +46,10 @@ function examined(name: string, lineage: Lineage, { host, path, manifest }: Back
 function byHistory(found: Repository, lost: readonly string[], reversals: ReadonlyMap<Backup, number>) {
   const { lineage } = found
   const all = byPreference(found)
-  const keyOf = (one: Backup) => `${lineage.timelineOf(one.manifest)} ${reversals.get(one)}`
+  const lostAt = all.flatMap(({ path, manifest }) => (lost.includes(path) ? manifest.takenAt : []))
+  // A later backup that is not lost itself is of the history that took over, whatever its revision.
+  const isSince = ({ manifest }: Backup) => lostAt.every((at) => manifest.takenAt > at)
+  const keyOf = (one: Backup) => `${lineage.timelineOf(one.manifest)} ${reversals.get(one)} ${isSince(one)}`
   const isReversed = (one: Backup) =>
     Boolean(reversals.get(one)) && lineage.timelineOf(one.manifest) === lineage.eras[0]?.id
   const rivals = new Set(all.filter((one) => lost.includes(one.path) || isReversed(one)).map(keyOf))

@@ -71,6 +71,7 @@ export async function findCopies(scope: ClusterScope, around: Surroundings, sear
   const all = read.flat()
   const isInDoubt =
     search.comparesMembers ||
+    all.some(({ reversals = 0 }) => reversals > 0) ||
     ofStops.length + setAsideByRestore(seen.hosts).length > 0 ||
     all.some((one) => one.copy.standing === 'candidate' && sideOfCopy(one, all, history) === 'apart')
   const hashes = await hashCopies(scope, seen.hosts, all, {
