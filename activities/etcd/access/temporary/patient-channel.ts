@@ -56,7 +56,7 @@ export function patientChannel(
         try {
           return await channel.call(method, request, limits)
         } catch (error) {
-          // Of these answers, callers read only the lease's ID.
+          // Callers read only the lease's ID from these answers.
           if (isRepeated && error instanceof EtcdError && error.code === alreadyApplied[method])
             return request
           throw error

@@ -10,13 +10,13 @@ import type { Revised } from './revise.ts'
 /** Compares the authentication settings of the restored data with the last ones that the cluster is known to have had. */
 
 interface AuthChanges {
-  /** What shows that authentication was enabled, if the restore disables it. */
+  /** The evidence that authentication was enabled, if the restore disables it. */
   readonly disables?: string | undefined
   readonly revived: readonly string[]
   readonly reverted: readonly string[]
   /** The users that were added since. */
   readonly missing: readonly string[]
-  /** What the note must add about the limits of the comparison. */
+  /** The limits of the comparison, for the note. */
   readonly unknown: string
 }
 

@@ -8,7 +8,7 @@ import { survey } from '../survey/survey-view.ts'
 
 const [text, whole] = [z.string(), z.int()]
 
-/** What the operator and the runbook ask for. */
+/** The request of the operator and the runbook. */
 export const recoveryRequest = z.strictObject({
   cluster: text.describe('The cluster'),
   accepts: z

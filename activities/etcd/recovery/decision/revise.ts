@@ -37,7 +37,7 @@ export const kubernetesOutcome = z.object({
   notKnown: texts,
 })
 
-/** What the steps of a recovery have found and done so far. */
+/** The results of a recovery's steps so far. */
 const progress = z.object({
   plan: placement.describe('From recover.plan'),
   tried: triedSurvivor.optional().describe('From survivor.try'),

@@ -98,7 +98,7 @@ export function standingAmong(
   }
   if (hasNeverLed(one) && !isRecorded(found, copy.clusterId)) return 'unfinished'
   if (copy.kind === 'backup') return 'candidate'
-  // What etcd writes without its disk is hidden once the disk is mounted.
+  // Mounting the disk hides the data that etcd wrote without it.
   if (!copy.aside)
     return hosts.some((host) => host.host === copy.host && isUnmounted(host)) ? 'unused' : 'candidate'
   const inUse = all.filter(
