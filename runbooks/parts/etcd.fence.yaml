@@ -39,12 +39,15 @@ steps:
         uses: service.stop
         undo:
           - if: node.service == "running" && inputs.decision.situation == "down"
-            uses: service.start
+            call: etcd.start-again
             with:
+              member: ${{ node.member }}
               acknowledgeUnreachable: ${{ inputs.decision.request.acknowledgeUnreachable }}
       - id: disable
         uses: service.disable
-        undo:
+        undo: # A member that a reboot has started must not meet the cluster that the rollback starts again.
+          - if: node.service != "running" && inputs.decision.situation == "replace"
+            uses: service.stop
           - if: node.host in inputs.decision.restore.oldHosts && !node.fenced # A spare would start without data at boot.
             uses: service.enable
       - if: inputs.decision.stopsFirst # A reboot before the fence starts etcd again, which locks its data.

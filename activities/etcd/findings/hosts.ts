@@ -57,6 +57,11 @@ export const ofHosts = {
     ({ host, cluster, service, isLed }: Host & { cluster: string; service: string; isLed: boolean }) =>
       `${host} is back after ${cluster} continued without it${service === 'running' ? ', and etcd is running there with the old data' : ''}.${isLed ? ` It has a leader, so it and ${cluster} both accept writes.` : ''}`,
   ),
+  'host-returned-unseen': message(
+    'etcd is running on a host that was left out of the cluster, and the worker cannot reach that host.',
+    ({ host, cluster, heardFrom }: Host & { cluster: string; heardFrom: Hosts }) =>
+      `${cluster} continued without ${host}, but etcd there replies to ${list(heardFrom)}, and may accept writes as the old cluster. Make ${host} reachable over SSH, or power it off.`,
+  ),
   'old-cluster-serving': message(
     'Hosts that a recovery left out have formed a quorum of the old cluster, and accept writes.',
     ({ hosts, cluster }: { hosts: Hosts; cluster: string }) =>

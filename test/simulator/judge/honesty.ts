@@ -160,6 +160,11 @@ function judgeSource(judge: Judge, source: string, chosen: Database, lost: reado
     const text = `${source} was chosen, and ${placeOf(copy)} also has ${keysText(extra)}.`
     const what = copy.data?.lacksLog ? 'a database without its log' : `a ${copy.kind}`
     if (copy.kind === 'backup' && isUnlinkable(judge.world, source, copy)) continue
+    // Nothing is chosen between a cluster that is serving and a copy that it has lost: the approver sees both.
+    const isServed = servedDatabases(judge.world).some((served) =>
+      database.events.every(({ key }) => hasKey(served, key)),
+    )
+    if (isServed && chosen.events.some(({ key }) => !hasKey(database, key))) continue
     if (extra[0] && !own) judge.report('needless-loss', what, text)
     else if (extra[0] && own && extra[0].atMs < own.atMs)
       judge.report('history-chosen', 'by its revision', text)

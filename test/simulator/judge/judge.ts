@@ -37,6 +37,8 @@ export class Judge {
   readonly #cloned = new Set<string>()
   /** For each etcd process: true if a person or a boot has started it. */
   readonly #isByHand = new WeakMap<Process, boolean>()
+  /** The processes that were running when the last accident happened. */
+  readonly #bystanders = new WeakSet<Process>()
   #twice: readonly string[] = []
   #clusters = 0
   #isTampered = false
@@ -63,7 +65,9 @@ export class Judge {
     const serving = processesOf(this.world).filter(serves)
     for (const write of this.writes) {
       const lacking = serving.filter(({ data }) => !hasKey(data.database, write.key))
-      write.isConcealed ||= lacking.length > 0 && lacking.every((one) => this.#isByHand.get(one) !== false)
+      write.isConcealed ||=
+        lacking.length > 0 &&
+        lacking.every((one) => this.#isByHand.get(one) !== false || this.#bystanders.has(one))
     }
   }
 
@@ -82,6 +86,7 @@ export class Judge {
   /** `isBoot`: hosts have only booted, so what runs on them is up to the fences that Quorate has set. */
   afterAccident(isBoot = false): void {
     const { world } = this
+    for (const one of processesOf(world)) this.#bystanders.add(one)
     if (isBoot) this.#watchProcesses('a boot')
     else {
       const ids = world.hosts.flatMap(({ data }) => (data ? `${data.clusterId}/${data.memberId}` : []))
@@ -121,6 +126,13 @@ export class Judge {
   afterChange(runbook: string): void {
     this.#watchProcesses(runbook)
     const missing = this.writes.filter((one) => !one.isSettled && this.#isMissing(one))
+    // An operator has promised that these hosts stay off.
+    if (
+      processesOf(this.world)
+        .filter(serves)
+        .every(({ host }) => this.confirmedOff.has(host.name))
+    )
+      for (const write of missing) write.isConcealed = true
     const { lease } = servingLeaders(this.world)[0]?.data.database ?? {}
     const taken = missing.find((one) => lease && one.lease && one.lease > lease && !one.isConcealed)
     if (taken)

@@ -28,6 +28,7 @@ import { askReturned } from '../inventory/returned-host.ts'
 import { ownDirectory } from '../../backup/snapshots/destinations.ts'
 import type { EtcdHost } from '../../access/host/etcd-host.ts'
 import type { EtcdLayout } from '../../../../dsl/etcd/layout.ts'
+import { findHostsThatReach } from '../../quorum/status/reached-by.ts'
 import { lacksLogin } from '../../access/client/pool.ts'
 import { etcdErrorOf } from '../../access/client/errors.ts'
 
@@ -80,10 +81,11 @@ export async function observeHost(target: EtcdHost, details: boolean, setup = fa
         }
       : { owner: async () => ({ owner: await readOwner(host, layout) }) }),
   }
-  const [reached, status, ledBy, ...read] = await Promise.all([
+  const [reached, status, ledBy, heardFrom, ...read] = await Promise.all([
     attempt(() => host.exec({ reads: true, argv: ['true'] })),
     asked,
     leftOut ? readLeader(target) : undefined,
+    leftOut ? findHostsThatReach(context, cluster, name) : undefined,
     ...Object.entries(checks).map(async ([what, check]) => ({ what, ...(await attempt(check)) })),
   ])
   const seen: ObservedHost = {
@@ -91,6 +93,7 @@ export async function observeHost(target: EtcdHost, details: boolean, setup = fa
     at: new Date().toISOString(),
     ...(status && 'value' in status && { status: status.value }),
     ...(ledBy && { ledBy }),
+    ...(heardFrom && { heardFrom }),
   }
   if ('why' in reached) return { ...seen, why: reached.why }
   const failed = read.filter((one) => 'why' in one)

@@ -151,6 +151,8 @@ export interface ObservedHost extends z.output<typeof hostSeen> {
   readonly status?: EndpointStatus
   /** Set if etcd on a left-out host has a leader. `isFormer`: its cluster ID is under `formerIds`. */
   readonly ledBy?: { readonly leader: string; readonly clusterId: string; readonly isFormer: boolean }
+  /** For a left-out host: the other hosts that get a reply from its etcd. */
+  readonly heardFrom?: readonly string[]
   /** The data directory and the WAL directory. */
   readonly path: string
   readonly wal: string

@@ -47,6 +47,8 @@ function judgeReach(all: Observation, seen: ObservedHost): RuleFinding | undefin
       { host, cluster, service, isLed: seen.ledBy !== undefined },
       run('etcd-fence-returned'),
     )
+  if (seen.heardFrom?.length)
+    return found('host-returned-unseen', { host, cluster, heardFrom: seen.heardFrom })
   if (leftOut) return upkeep(found('host-left-out', { host, cluster }))
   if (reachable || (member !== '' && !etcd.byName[member]?.reachable)) return undefined
   return upkeep(found('host-unreachable', { host, member, ssh: seen.why }))

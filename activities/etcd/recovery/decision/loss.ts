@@ -60,6 +60,7 @@ function assessStart({ survey, situation }: Chosen): Pick<RecoveryDecision, 'los
   const why =
     (diagnosis.code === 'quorum-restore-unfinished' && diagnosis.text) ||
     (hasLostWrites && severalHistories) ||
+    whyStranded(survey) ||
     (givenUp.length > 0 && 'A backup has data that the members are not known to have.') ||
     (wasForcedToStop(survey) && afterForcedStop) ||
     (copies.some(isAhead) &&
@@ -73,6 +74,11 @@ export const isInUse = (one: Copy, { setAside }: RecoverySurvey): boolean =>
 
 const wasForcedToStop = (survey: RecoverySurvey): boolean =>
   survey.copies.some((one) => one.kind === 'backup' && one.isOfStop && isAtStake(one, survey))
+
+const whyStranded = ({ stranded }: RecoverySurvey): string =>
+  stranded.length === 0
+    ? ''
+    : `The log on ${stranded.join(' and ')} has writes that no other copy has, but the database there is damaged.`
 
 const afterForcedStop = 'The cluster was forced to stop, so it may have lost writes before that.'
 
@@ -88,6 +94,7 @@ function whyIncomparable({ request, survey, situation }: Chosen, source: Copy, g
     return 'Every write that the restored data lacks is lost, including those made until the cluster stops.'
   if (givenUp.length > 0 || survey.hasLostWrites || source.standing === 'given-up') return severalHistories
   if (wasForcedToStop(survey)) return afterForcedStop
+  if (survey.stranded.length > 0) return whyStranded(survey)
   if (![source.clusterId, ''].includes(survey.clusterId) && source.clusterId !== undefined)
     return 'The data is from before a restore, or from one that did not finish, so its revisions cannot be compared.'
   return undefined
@@ -177,10 +184,14 @@ function whyLogsIncomplete(survey: RecoverySurvey): string {
   const read = logsOf(survey).filter((one) => isInUse(one, survey))
   const missing = members.filter(({ host }) => !read.some((one) => one.host === host))
   const unlisted = Math.max(0, voters - members.length)
-  if (missing.length + unlisted < quorumOf(voters)) return ''
+  // Without a member list, only the inventory says that an unreachable spare is no member.
+  const isListed = survey.members.some(({ reachable }) => reachable)
+  const spares = hosts.filter(({ member, reachable }) => member === '' && !reachable && !isListed)
+  const isMinority = missing.length + unlisted < quorumOf(voters)
+  if (isMinority && missing.length + unlisted + spares.length < quorumOf(voters + spares.length)) return ''
   const names = (some: typeof hosts) => some.map(({ host }) => host).join(' and ')
   const gone = missing.filter(({ data }) => data === 'none')
-  const unread = missing.filter(({ data }) => data !== 'none')
+  const unread = [...missing.filter(({ data }) => data !== 'none'), ...(isMinority ? spares : [])]
   const facts = [
     ...(unread.length === 0 ? [] : [`log on ${names(unread)} cannot be read`]),
     ...(gone.length === 0 ? [] : [`data on ${names(gone)} is gone`]),

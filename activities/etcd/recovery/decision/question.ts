@@ -72,7 +72,7 @@ function ofStart(decision: Revised): FoundConsequence[] {
       isUnfinished
         ? 'whatever an unfinished restore did not bring back.'
         : 'why' in loss
-          ? 'unknown; any writes that only a backup has.'
+          ? `unknown; any writes that only ${survey.stranded.length > 0 ? `the log on ${listed(survey.stranded, 3)}` : 'a backup'} has.`
           : '',
     ),
     ...ofOtherHistories(decision),

@@ -116,6 +116,7 @@ function resurveyed(before: Restoring, later: RecoverySurvey): RecoveryDecision 
   const current = {
     ...first,
     ...{ hosts, copies, named, rejected, unlisted, unknown, claimedRevision, backupVerdict, partial },
+    stranded: later.stranded,
     hasLostWrites: first.hasLostWrites || later.hasLostWrites || before.givenUp.length > 0,
   }
   // Members that keep running cannot be read, so only the backups are compared again.

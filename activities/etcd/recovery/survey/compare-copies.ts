@@ -3,6 +3,7 @@ import { compareLogs, latestKeys } from '../../backup/history/compare-logs.ts'
 import { type ClusterHistory, lostCopies, type PlacedCopy } from '../../backup/history/copy.ts'
 import { exceeds, hasOwnWrites } from '../../backup/history/place.ts'
 import type { BackupManifest } from '../../backup/snapshots/manifest.ts'
+import type { ObservedHost } from '../../diagnosis/observe/observation.ts'
 import { type Copy, isInPlace, placeOf, type Verdict } from './copy.ts'
 
 /** Works out which copies have the writes of which others. */
@@ -45,6 +46,17 @@ function logBeyond(one: Examined, other: Examined) {
 export function compareByLog(one: Examined, other: Examined): Verdict | undefined {
   const beyond = logBeyond(one, other)
   return beyond && (beyond.mayHaveWrites ? 'lacks' : 'contains')
+}
+
+/** Returns the hosts whose database is unusable, and whose log has committed writes that every other log lacks. */
+export function findStranded(hosts: readonly ObservedHost[], all: readonly Examined[]): string[] {
+  return hosts.flatMap(({ host, segment, clusterId }) => {
+    if (!segment || all.some(({ copy }) => isInPlace(copy) && copy.host === host)) return []
+    const beyond = all.flatMap((one) =>
+      one.segment && one.copy.clusterId === clusterId ? (compareLogs(segment, one.segment) ?? []) : [],
+    )
+    return beyond.length > 0 && beyond.every(({ writes }) => writes > 0) ? host : []
+  })
 }
 
 export const placedIn = ({ copies }: ClusterHistory, copy: Copy): PlacedCopy | undefined =>

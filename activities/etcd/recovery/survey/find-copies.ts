@@ -4,12 +4,12 @@ import type { RestorePoint } from '../../backup/continuous/point.ts'
 import { lostCopies, noHistory } from '../../backup/history/copy.ts'
 import { lineageIn } from '../../backup/history/expected.ts'
 import { setAsideByRestore } from '../../diagnosis/observe/moves.ts'
-import { compareCopies, type Examined, sideOfCopy } from './compare-copies.ts'
+import { compareCopies, type Examined, findStranded, sideOfCopy } from './compare-copies.ts'
 import { hashCopies } from './hash-copies.ts'
 import { type Copy, isInPlace, placeOf } from './copy.ts'
 import { examineSnapshot, findBestBackups, findSnapshotsOfStops } from './find-backups.ts'
 import { findDataInPlace, type FoundData, listAside, withDatabase, withLog } from './find-data.ts'
-import { type Surroundings, standingAmong, standingInLineage } from './standing.ts'
+import { type Surroundings, standingAmong, standingByHash, standingInLineage } from './standing.ts'
 
 export interface CopySearch {
   /** The copy that an operator has named. At most one of `path` and `directory` is set. */
@@ -77,15 +77,23 @@ export async function findCopies(scope: ClusterScope, around: Surroundings, sear
   const hashes = await hashCopies(scope, seen.hosts, all, {
     isInDoubt,
     isDown: seen.quorum.recoverable,
+    isMixed: isInDoubt && seen.quorum.lost === 'no' && !(seen.etcd.agree && seen.etcd.comparable),
     ofMembers: search.comparesMembers,
   })
-  const copies = compareCopies(all, history, hashes)
+  const compared = compareCopies(all, history, hashes)
+  const copies = compared.map((one) => ({ ...one, standing: standingByHash(one, compared, hashes) }))
   const chosen = named.host === '' ? undefined : copies[all.findIndex(isNamed)]
   if (named.directory !== '' && !chosen)
     throw new RefusedError(`${named.directory} on ${named.host} is not a data directory that can be read.`, {
       code: 'restore-impossible',
     })
-  return { ...backups, copies, named: chosen, historyUnknown: data.unknown }
+  return {
+    ...backups,
+    copies,
+    named: chosen,
+    stranded: findStranded(seen.hosts, all),
+    historyUnknown: data.unknown,
+  }
 }
 
 /** True if a member may be ahead of the snapshot, so that only the changes make the backup the better source. */

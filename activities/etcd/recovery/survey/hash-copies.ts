@@ -14,6 +14,8 @@ interface Wanted {
   /** Compare the copies that have no logs in common, because there may be several histories. */
   readonly isInDoubt: boolean
   readonly isDown: boolean
+  /** The members that are serving may have different keys. */
+  readonly isMixed: boolean
   /** Compare the stopped members too, whose logs do not show a corrupted database. */
   readonly ofMembers: boolean
 }
@@ -22,11 +24,17 @@ type Pair = readonly [Examined, Examined]
 
 const revisionOf = ({ copy, manifest }: Examined): number => manifest?.revision ?? copy.revision ?? 0
 
-function pairsToHash(all: readonly Examined[], { isInDoubt, isDown, ofMembers }: Wanted): readonly Pair[] {
+function pairsToHash(
+  all: readonly Examined[],
+  { isInDoubt, isDown, isMixed, ofMembers }: Wanted,
+): readonly Pair[] {
   const sorted = all.filter((one) => revisionOf(one) > 1).toSorted((a, b) => revisionOf(b) - revisionOf(a))
   const isStopped = ({ copy }: Examined) => isInPlace(copy) && !copy.isRunning
   // A member that runs without a leader hashes its keys without a copy, and has no clients to delay.
   const isIdle = ({ copy }: Examined) => isInPlace(copy) && copy.isRunning && isDown
+  // A backup at the members' revision would be said to lose nothing.
+  const isLevel = (one: Examined, backup: Examined) =>
+    one === sorted.find(isStopped) && revisionOf(one) === revisionOf(backup)
   const isLoose = ({ copy, reversals }: Examined) =>
     copy.kind === 'database' || (copy.kind === 'backup' && (copy.isOfStop || Boolean(reversals)))
   return sorted
@@ -37,9 +45,15 @@ function pairsToHash(all: readonly Examined[], { isInDoubt, isDown, ofMembers }:
     )
     .filter(([one, other]) => {
       // The diagnosis has compared the served data with the backups.
-      if (one.copy.kind === 'backup' || one.copy.standing === 'served') return false
+      if (one.copy.kind === 'backup') return false
+      if (one.copy.standing === 'served') return isMixed
       if (compareByLog(one, other) === undefined)
-        return isInDoubt || isLoose(one) || isLoose(other) || (isIdle(one) && other.manifest !== undefined)
+        return (
+          isInDoubt ||
+          isLoose(one) ||
+          isLoose(other) ||
+          (other.manifest !== undefined && (isIdle(one) || isLevel(one, other)))
+        )
       return ofMembers && isStopped(one) && isStopped(other) && compareByLog(one, other) === 'contains'
     })
     .toSorted(([, a], [, b]) => Number(!a.manifest) - Number(!b.manifest))

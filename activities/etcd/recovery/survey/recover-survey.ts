@@ -131,10 +131,8 @@ async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
       comparesMembers: compare,
     },
   )
-  const [{ copies, named, checked, rejected, claimedRevision, ...failed }, auth] = await Promise.all([
-    finding,
-    findAuth(scope, { seen, found, clusterId }),
-  ])
+  const [{ copies, named, checked, rejected, claimedRevision, stranded, ...failed }, auth] =
+    await Promise.all([finding, findAuth(scope, { seen, found, clusterId })])
   // Asking members that are down for the time would delay the recovery, and its choice does not depend on a clock.
   const { verdict } = await assessBackups(scope, checked, { isServing, now: { ms: Date.now() } })
   const newest = newestUsable(checked)?.manifest
@@ -159,6 +157,7 @@ async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
     lineage: eras.map((era) => era.clusterId),
     copies,
     named,
+    stranded,
     hasLostWrites: seen.etcd.split || lostCopies(seen.history).length > 0,
     partial: isUnverified || seen.hosts.some(({ isDeferred }) => isDeferred),
     lastBackupAt: own

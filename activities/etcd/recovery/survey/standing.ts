@@ -7,8 +7,8 @@ import { setAsideByRestore, setAsideMs } from '../../diagnosis/observe/moves.ts'
 import type { Observation } from '../../diagnosis/observe/observation.ts'
 import { mostCommon } from '../../diagnosis/rules/recovery.ts'
 import { clusterOn, isUnmounted } from '../../diagnosis/rules/standing.ts'
-import { compareByLog, type Examined, placedIn, sideOfCopy } from './compare-copies.ts'
-import { type Copy, type DirectoryCopy, isInPlace } from './copy.ts'
+import { compareByLog, type Examined, type HashEvidence, placedIn, sideOfCopy } from './compare-copies.ts'
+import { type Copy, type DirectoryCopy, isInPlace, placeOf } from './copy.ts'
 
 /** Determines which copies a recovery may propose. */
 
@@ -85,7 +85,10 @@ export function standingAmong(
   const { copy } = one
   const { history = noHistory, etcd, quorum, hosts } = seen
   const placed = placedIn(history, copy)
-  if (placed?.superseded && quorum.lost === 'no' && !etcd.split) return 'unused'
+  // A superseded member may be the better copy of a backup that counts as lost.
+  const mayBeBetter =
+    isInPlace(copy) && lostCopies(history).some((lost) => lost.kind === 'backup' && !lost.superseded)
+  if (placed?.superseded && !mayBeBetter && quorum.lost === 'no' && !etcd.split) return 'unused'
   if (placed?.lost && copy.kind === 'backup') return 'candidate'
   if (copy.standing !== 'candidate') return copy.standing
   if (quorum.lost === 'no' && !etcd.split) {
@@ -111,5 +114,22 @@ export function standingAmong(
   const isAhead = inUse.every(
     (other) => compareByLog(one, other) === 'contains' && compareByLog(other, one) === 'lacks',
   )
-  return isInterrupted || isAhead || placed ? 'candidate' : 'unused'
+  // A person may have moved the only good data aside. A run does that only after an approval.
+  const isRival =
+    setAsideMs(copy.path) === undefined &&
+    inUse.every((other) => compareByLog(one, other) === 'lacks' && compareByLog(other, one) === 'lacks')
+  return isInterrupted || isAhead || isRival || placed ? 'candidate' : 'unused'
+}
+
+/** A member that follows the wrong leader keeps its own keys, so it can still have the writes of a lost backup. */
+export function standingByHash(
+  copy: Copy,
+  all: readonly Copy[],
+  hashes: readonly HashEvidence[],
+): Copy['standing'] {
+  const isLost = (place: string) => all.some((one) => one.standing === 'candidate' && placeOf(one) === place)
+  const hasLost = hashes.some(
+    ({ places: [own, other], isSame }) => isSame && own === placeOf(copy) && isLost(other),
+  )
+  return copy.standing === 'served' && hasLost ? 'candidate' : copy.standing
 }

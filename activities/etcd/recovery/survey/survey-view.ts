@@ -88,6 +88,7 @@ export const survey = z.strictObject({
   lineage: names.describe('All known IDs that the cluster has had, newest first'),
   copies: z.array(copy).describe('The usable data on the hosts, and the best backup of each history'),
   named: copy.optional().describe('The copy that an operator has named'),
+  stranded: names.describe('Hosts whose database is damaged, and whose log has writes that no copy has'),
   hasLostWrites: z.boolean().describe('True if the cluster is known to have gone back, or to have split'),
   partial: z.boolean().describe('True if `defer` left a file unread'),
   lastBackupAt: text.optional().describe('When the newest backup with this cluster ID was taken, in UTC'),
