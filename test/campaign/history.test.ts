@@ -126,7 +126,7 @@ test('a recovery finds the loss that the inspection finds, even if the leader ha
   expect(await urgent()).toContainEqual(expect.objectContaining({ code: 'writes-lost' }))
   expect(await at.act('recover.decide', { survey: await at.act('recover.survey') })).toMatchObject({
     situation: 'replace',
-    source: { kind: 'backup' },
+    source: { kind: 'survivor', host: 'h1' },
   })
 })
 

@@ -61,7 +61,7 @@ test('members that share a machine, a parent directory and a work directory are 
   await backUp()
   await loseAllData(dataDirOf)
   const run = await start('etcd-restore-snapshot')
-  expect(await approve(run)).toMatch(/an unknown number of revisions\. The data on h1 and h2 and h3 is gone/)
+  expect(await approve(run)).toMatch(/an unknown number of writes.* The data on h1 and h2 and h3 is gone/)
   expect((await run.result()).outputs).toMatchObject({ agree: true, lostRevisions: -1 })
   await untilSound(world, 3)
 })

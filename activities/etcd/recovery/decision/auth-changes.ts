@@ -47,6 +47,8 @@ function authChangesOf(decision: Restoring<Revised>): AuthChanges {
   const namesOf = (users: typeof now) => [...new Set(users.map(({ name }) => name))]
   const isCompared = latest?.revision === restored.revision || (later.length > 0 && restored.users)
   const isCurrent = members.some((one) => one.revision === latest?.revision) && !survey.hasLostWrites
+  // Data without users has none that could return.
+  const isMoot = !restored.isEnabled && restored.users?.length === 0
   return {
     disables: restored.isEnabled ? undefined : whyEnabled(decision, restored, latest),
     revived: namesOf(before.filter(({ name }) => !isIn(now, name))),
@@ -61,7 +63,9 @@ function authChangesOf(decision: Restoring<Revised>): AuthChanges {
     unknown:
       isCompared && isCurrent && !isForeign
         ? ''
-        : `It has authentication ${restored.isEnabled ? 'enabled' : 'disabled'}. The last settings of ${request.cluster} cannot be compared with it, so removed users and old passwords may return unnoticed.`,
+        : isMoot
+          ? 'It has no users, and authentication is disabled.'
+          : `It has authentication ${restored.isEnabled ? 'enabled' : 'disabled'}. The last settings of ${request.cluster} cannot be compared with it, so removed users and old passwords may return unnoticed.`,
   }
 }
 

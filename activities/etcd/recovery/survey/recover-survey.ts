@@ -4,8 +4,6 @@ import { asJson } from '../../../common/as-json.ts'
 import { withBlanks } from '../../../common/blank.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { defineAction } from '../../../engine/action/action.ts'
-import { kubernetesInspect } from '../../../kubernetes/inspect.ts'
-import { controlPlane, manageablePlanes } from '../../../kubernetes/judge.ts'
 import type { ClusterScope } from '../../access/host/etcd-host.ts'
 import { lostCopies } from '../../backup/history/copy.ts'
 import { readRepository, withLineage } from '../../backup/snapshots/repository.ts'
@@ -16,12 +14,13 @@ import { withHistory } from '../../diagnosis/observe/history.ts'
 import { setAsideByRestore } from '../../diagnosis/observe/moves.ts'
 import { askingEachHostOnce, observe } from '../../diagnosis/observe/observe.ts'
 import { clusterOfMembers, hostsThat, mostCommon } from '../../diagnosis/rules/recovery.ts'
+import { dependentControlPlane, inspectControlPlane } from './control-plane.ts'
 import { diagnoseOutage } from './diagnosis.ts'
 import { findAuth } from './find-auth.ts'
 import { findCopies } from './find-copies.ts'
 import { hostViewOf } from './host-view.ts'
 import { identifyCluster } from './standing.ts'
-import { type RecoverySurvey, survey } from './survey-view.ts'
+import { survey } from './survey-view.ts'
 
 const largeBytes = 16 * 2 ** 20
 
@@ -68,29 +67,11 @@ export const recoverSurvey = defineAction({
       cluster: clusterNamed(given.inventory, asked.cluster),
       context: askingEachHostOnce(given),
     }
-    const [evidence, plane] = await Promise.all([surveyEtcd(scope, asked), surveyControlPlane(scope)])
-    return { ...evidence, controlPlane: plane, isWorkerTemporary: given.isWorkerTemporary === true }
+    const [evidence, plane] = await Promise.all([surveyEtcd(scope, asked), inspectControlPlane(scope)])
+    const controlPlane = await dependentControlPlane(scope, plane, evidence)
+    return { ...evidence, controlPlane, isWorkerTemporary: given.isWorkerTemporary === true }
   },
 })
-
-async function surveyControlPlane({
-  context,
-  cluster,
-}: ClusterScope): Promise<RecoverySurvey['controlPlane']> {
-  const seen = controlPlane.parse(
-    await kubernetesInspect.prepare({ cluster: cluster.name, etcd: true }).run(context),
-  )
-  const { stopped, unreachable, obstacles } = seen
-  const exists = seen.planes.length + obstacles.length + cluster.after.kubeApiserver.length > 0
-  const planes = manageablePlanes(seen)
-  return {
-    planes,
-    stopped,
-    obstacles,
-    kubelets: exists ? seen.kubelets : [],
-    unreachable: exists ? unreachable : [],
-  }
-}
 
 async function observeAll(scope: ClusterScope, { verify, defer }: z.output<typeof input>) {
   const { context, cluster } = scope
