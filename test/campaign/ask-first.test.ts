@@ -1,4 +1,5 @@
 import { closeSync, openSync, readdirSync, writeSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { fill } from '../../lab/writer.ts'
 import { approve, failureOf, waitingOf } from '../hosts/decisions.ts'
@@ -59,9 +60,14 @@ for (const [decision, phase] of Object.entries({ reject: 'rolledBack', abort: 'a
   })
 
 test('a damaged backup is found after the first question, and the older one needs its own approval', async () => {
-  const file = openSync(textOf(newer['path']), 'r+')
-  writeSync(file, 'damage', 2 ** 20)
-  closeSync(file)
+  const name = basename(textOf(newer['path']))
+  for (const { layout } of world.lab.hosts)
+    for (const path of readdirSync(layout.root, { recursive: true, encoding: 'utf8' })) {
+      if (basename(path) !== name) continue
+      const file = openSync(join(layout.root, path), 'r+')
+      writeSync(file, 'damage', 2 ** 20)
+      closeSync(file)
+    }
   const recovering = await run('etcd-recover', { way: 'snapshot', stable: '0s' })
   const first = (await waitingOf(recovering)).approval
   expect(first?.harm?.revision).toBe(newer['revision'])

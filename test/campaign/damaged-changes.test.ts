@@ -80,8 +80,8 @@ test.each(['damaged', 'missing'])(
     await approve(recovering)
     expect((await recovering.result()).outputs).toMatchObject({
       way: 'survivor',
-      because: expect.stringContaining(`the latest valid backup is at ${revisions['intact']},`),
-      lost: expect.stringContaining(`At least revisions ${revisions['late']} to ${revisions['late']}.`),
+      because: expect.stringContaining(`on h1 is at revision ${revisions['survived']},`),
+      lost: expect.stringContaining(`at least 1 log entry, after revision ${revisions['survived']}.`),
     })
     expect(await keys()).toEqual(['key/damaged', 'key/intact', 'key/survived'])
   },
@@ -100,7 +100,7 @@ test('if the backup is restored anyway, the first question and the result name t
   await approve(recovering)
   expect((await recovering.result()).outputs['lost']).toMatch(
     new RegExp(
-      `^The writes after revision ${revisions['intact']}\\..*known revision \\(${revisions['late']}\\)`,
+      `after revision ${revisions['intact']}, .*known revision \\(${revisions['late']}\\)`,
     ),
   )
   expect(await keys()).toEqual(['key/intact'])
@@ -113,7 +113,7 @@ test('without a survivor, the damage is found while the question is open, and th
   expect((await waitingOf(recovering)).approval?.harm?.revision).toBe(revisions['intact'])
   await approve(recovering)
   expect((await recovering.result()).outputs['lost']).toMatch(
-    new RegExp(`^After revision ${revisions['intact']}: .*up to ${revisions['late']}\\.`),
+    new RegExp(`after revision ${revisions['intact']}, .*known revision \\(${revisions['late']}\\)`),
   )
   expect(await keys()).toEqual(['key/intact'])
 })

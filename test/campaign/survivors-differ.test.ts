@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { approve, decide, failureOf, waitingOf } from '../hosts/decisions.ts'
+import { approve, failureMessage } from '../hosts/decisions.ts'
 import { untilLeaderless } from '../support/recovery.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
 import { corruptValue, valuesOf } from '../support/wrong-data.ts'
@@ -25,14 +25,9 @@ test('the run shows the difference, and restores the cluster from the member tha
       acknowledgeUnreachable: ['h3', 'h4', 'h5'],
       ...inputs,
     })
-  const undecided = await recover({})
-  const { approval } = await waitingOf(undecided)
-  expect(approval?.message).toMatch(
-    /have different data: at revision \d+, etcd-1 has \w+, etcd-2 has \w+\.\n.*To use another member's data, reject this/s,
+  expect(await failureMessage(await recover({}))).toMatch(
+    /have diverged.*one of the databases may be corrupted.*-i host=h1 .*-i host=h2 /s,
   )
-  await undecided.handle.executeUpdate('reject', { args: [{ by: 'ada', comment: 'look at the keys first' }] })
-  await decide(undecided, 'rollback')
-  await failureOf(undecided)
 
   const run = await recover({ host: 'h1' })
   expect(await approve(run)).toContain('from the data of etcd-1 on h1')

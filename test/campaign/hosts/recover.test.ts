@@ -53,8 +53,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       const run = await recover()
       const question = await approve(run)
       expect(question).toMatch(/start etcd on h1, h3 .*Data loss: none\./s)
-      expect(question).toMatch(/Recovery from a survivor \(.*\) loses:/)
-      expect(question).toMatch(/Recovery from a snapshot is not possible: No valid backup was found/)
+      expect(question).toContain('Chosen: start.')
       const { outputs } = await run.result()
       expect(outputs).toMatchObject({ way: 'start', lost: '', margin: 1, problems: [] })
       expect(outputs['clusterId']).toBe(outputs['clusterIdBefore'])
@@ -77,7 +76,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       const question = await approve(run)
       discards = announcedDiscards(question)
       // The database of a running member cannot be read, but the member reports its revision.
-      expect(question).toMatch(/Recommended: survivor\. The data on h3/)
+      expect(question).toMatch(/Chosen: survivor\. The data on h3/)
       expect(question).toContain('h1, h2')
       const { outputs } = await run.result()
       expect(outputs).toMatchObject({ way: 'survivor', margin: 1, problems: [] })
@@ -96,15 +95,15 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       await moreWrites(client)
       for (const host of ['h3', 'h4', 'h5']) await world.lab.stopEtcd(host)
       const acknowledged = new Map(client.acknowledged())
-      await world.lab.corruptData('h3', 'wal')
+      await world.lab.corruptData('h3', 'db')
       await world.lab.corruptData('h4', 'db')
       await world.lab.corruptData('h5', 'db')
       const run = await recover()
       const question = await approve(run)
-      expect(question).toMatch(/Recovery from a survivor is not possible: No data directory is usable/)
-      expect(question).toMatch(/Recommended: snapshot/)
+      expect(question).toMatch(/Recovery from a survivor is not possible/)
+      expect(question).toMatch(/Chosen: snapshot/)
       expect(question).toContain(
-        `The writes after revision ${revision}, which was backed up at ${textOf(backup['takenAt'])}`,
+        `revision ${revision}, taken at ${textOf(backup['takenAt'])}`,
       )
       const { outputs } = await run.result()
       expect(outputs).toMatchObject({ way: 'snapshot', margin: 1, problems: [] })

@@ -80,7 +80,7 @@ describeOnHosts('etcd-restore-survivor', () => {
           const question = await approve(started)
           expect(question).toContain(`from the data of ${survivor.member} on ${survivor.host}`)
           expect(
-            /an unknown number\. The data on .* cannot be read, .*none found in any other/.test(question),
+            /The log on .* cannot be read, so the last write cannot be determined/.test(question),
           ).toBe(entriesLost === -1)
           ;({ outputs } = await started.result())
         })

@@ -215,9 +215,12 @@ function chooseCopy(question: Question): Choice {
     eligible.filter(({ revision }) => revision !== undefined),
     copies,
   )
+  const isCorrupted = rivals.some(
+    (one) => one.kind === 'survivor' && source.kind === 'survivor' && one.log && one.log.index === source.log?.index && one.ownWrites === undefined && one.clusterId === source.clusterId,
+  )
   if (rivals.length > 0)
     throw new RefusedError(
-      `The copies of ${request.cluster} have diverged and cannot be merged, so choose the one to keep. The others are not deleted. ${optionsText(request, [...new Set([source, ...rivals, ...read])])}`,
+      `The copies of ${request.cluster} have diverged and cannot be merged, so choose the one to keep. The others are not deleted. ${isCorrupted ? 'Their logs show no difference, so one of the databases may be corrupted. ' : ''}${optionsText(request, [...new Set([source, ...rivals, ...read])])}`,
       { code: 'source-undecided' },
     )
   return { source, because: reasonFor(source, question) }

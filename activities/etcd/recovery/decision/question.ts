@@ -304,7 +304,7 @@ function notesOf(decision: Restoring<Revised>): FoundConsequence[] {
         : 'Restart all clients that watch the cluster afterwards.',
     'returning-hosts':
       leftOut &&
-      `If ${leftOut} should come back, an old member there serves stale data, and a majority of old members accepts writes. ${survey.isWorkerTemporary ? 'No worker stays to fence them, so run etcd-fence-returned then.' : 'Your approval lets the worker fence them and move their data aside.'}`,
+      `If ${leftOut} should come back, an old member there serves stale data, and a majority of old members accepts writes. ${survey.isWorkerTemporary ? 'No worker stays to fence them, so run etcd-fence-returned then.' : 'Your approval lets the worker stop and fence them, and their data is kept.'}`,
   }
   return Object.entries(notes).flatMap(([code, text]) => consequence('note', code, text ?? ''))
 }
