@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { offerVersion } from '../support/binaries.ts'
 import { campaignTest } from '../support/breadth.ts'
@@ -147,7 +147,10 @@ campaignTest('and after a yes, if the cluster has served meanwhile', async () =>
 })
 
 test('after a yes, it reads the data no more until the members start', async () => {
-  for (const host of members) rmSync(at.lab.host(host).layout.dataDir, { recursive: true })
+  // The directories that earlier runs moved aside would be candidates, and are read too.
+  for (const { layout } of at.lab.hosts)
+    for (const name of readdirSync(dirname(layout.dataDir)))
+      if (name.startsWith(basename(layout.dataDir))) rmSync(join(dirname(layout.dataDir), name), { recursive: true })
   const recovery = await cost('etcd-recover', { way: 'snapshot', stable: '2s' })
   expect(recovery).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1, down: 0 })
   expect(recovery.reads).toBeLessThanOrEqual(30)
