@@ -42,6 +42,7 @@ given:
         revision: 100
         takenAt: '2026-01-01T00:00:00Z'
         versus: { host-1: related, host-2: related }
+  etcd.member.down: { ownWrites: '' }
   recover.plan:
     seats: [{ member: etcd-1, host: host-1, model: host-1, moved: false }]
     hosts: [host-1]

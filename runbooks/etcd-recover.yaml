@@ -47,7 +47,9 @@ steps:
     always:
       - name: report the outcome
         notify:
-          message: 'Recovery of ${{ inputs.cluster }} (method: ${{ steps.decided.result.way }}) finished: ${{ outcome }}.'
+          message: >-
+            Recovery of ${{ inputs.cluster }} (method: ${{ steps.decided.result.way }}) finished: ${{ outcome }}.${{
+            outcome in ["aborted", "cancelled"] ? " To go on from here, run etcd-recover again." : "" }}
 
 outputs:
   warning: ${{ steps.recovered.result.warning }}

@@ -36,6 +36,7 @@ given:
         takenAt: '2026-01-01T00:00:00Z'
         versus: { host-1: related }
         keys: 40
+  etcd.member.down: { ownWrites: '' }
   recover.plan:
     seats:
       - { member: etcd-1, former: etcd-1, host: host-1, from: host-1, model: host-1, moved: false }

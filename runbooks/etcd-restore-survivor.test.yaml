@@ -33,6 +33,7 @@ given:
         revision: 70
         log: { term: 2, index: 140, commit: 137 }
         versus: { host-1: lacks }
+  etcd.member.down: { ownWrites: '' }
   recover.plan:
     seats:
       - { member: etcd-1, former: etcd-1, host: host-1, model: host-1, moved: false }
@@ -115,6 +116,12 @@ tests:
         - at: consent
           message: '/etcd-2 on host-2.*left for etcd-3.*at least 30 log entries.*The last 3 entries.*off: host-3/'
       outputs: { survivor: etcd-2, entriesLost: 10, entriesDropped: 3 }
+
+  - name: a rollback leaves a member stopped if others have begun to serve without its writes
+    inputs: { approved: false }
+    given: { etcd.member.down: { ownWrites: demo does not continue the data on host-1. } }
+    decide: [rollback]
+    expect: { end: rolledBack, never: [service.start], notices: [etcd on host-1 stays stopped.] }
 
   - name: a rollback starts only what ran
     inputs: { approved: false }

@@ -99,9 +99,7 @@ test('if the backup is restored anyway, the first question and the result name t
   )
   await approve(recovering)
   expect((await recovering.result()).outputs['lost']).toMatch(
-    new RegExp(
-      `after revision ${revisions['intact']}, .*known revision \\(${revisions['late']}\\)`,
-    ),
+    new RegExp(`after revision ${revisions['intact']}, .*known revision \\(${revisions['late']}\\)`),
   )
   expect(await keys()).toEqual(['key/intact'])
 })

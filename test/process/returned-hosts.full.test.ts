@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { boundTo, decide } from '../../client/decide.ts'
 import { openSigningKey } from '../../client/signing.ts'
 import { startRun, type StartRequest } from '../../client/start-run.ts'
-import { waitingOf } from '../hosts/decisions.ts'
+import { failureOf, waitingOf } from '../hosts/decisions.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { acceptsWrite, fenceNotices, fenceRunId, untilFenced } from '../support/returned-hosts.ts'
@@ -48,7 +48,8 @@ test('the worker fences them without a rule, an approval or the lock, and names 
   await waitingOf(recovery)
   await decide(as('grace'), recovery.id, 'approve', { ...boundTo(await recovery.status()), by: 'grace' })
   await recovery.result()
-  await waitingOf(await start('etcd-stop-cluster', { cluster: 'demo' }))
+  const holder = await start('etcd-stop-cluster', { cluster: 'demo' })
+  await waitingOf(holder)
 
   // Otherwise the worker could fence a host before the write.
   const pid = world.worker.pid() ?? NaN
@@ -71,4 +72,11 @@ test('the worker fences them without a rule, an approval or the lock, and names 
   }
   const admissions = ofName(await recordedEvents(recordOf(world), fenceRunId), 'run.admitted')
   expect(admissions.map(({ data }) => data.signer)).toEqual(['worker', 'worker'])
+
+  await decide(as('grace'), holder.id, 'reject', { ...boundTo(await holder.status()), by: 'grace' })
+  await failureOf(holder)
+  const finishing = await start('etcd-fence-returned', { cluster: 'demo' })
+  expect((await finishing.result()).outputs['written']).toEqual(
+    off.map(() => expect.stringContaining('astray')),
+  )
 })

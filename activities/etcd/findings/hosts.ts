@@ -70,7 +70,7 @@ export const ofHosts = {
   'host-fenced': message(
     'A host that a recovery left out is back, and a worker has fenced it.',
     ({ host, cluster }: Host & { cluster: string }) =>
-      `${host} is back, and a worker has stopped and fenced its old member. It becomes a spare of ${cluster} once its data is moved aside.`,
+      `${host} is back, and a worker has stopped and fenced its old member. It becomes a spare of ${cluster} once its data is moved aside. etcd-fence-returned does that, and lists any writes that it had accepted.`,
   ),
   'peer-port-closed': message(
     'Some hosts cannot connect to the peer URL of a member.',

@@ -102,9 +102,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       const question = await approve(run)
       expect(question).toMatch(/Recovery from a survivor is not possible/)
       expect(question).toMatch(/Chosen: snapshot/)
-      expect(question).toContain(
-        `revision ${revision}, taken at ${textOf(backup['takenAt'])}`,
-      )
+      expect(question).toContain(`revision ${revision}, taken at ${textOf(backup['takenAt'])}`)
       const { outputs } = await run.result()
       expect(outputs).toMatchObject({ way: 'snapshot', margin: 1, problems: [] })
       mustBeLost = revisionsAbove(acknowledged, revision)

@@ -79,9 +79,9 @@ describeOnHosts('etcd-restore-survivor', () => {
           const started = await run({ acknowledgeUnreachable: [...dead] })
           const question = await approve(started)
           expect(question).toContain(`from the data of ${survivor.member} on ${survivor.host}`)
-          expect(
-            /The log on .* cannot be read, so the last write cannot be determined/.test(question),
-          ).toBe(entriesLost === -1)
+          expect(/The log on .* cannot be read, so the last write cannot be determined/.test(question)).toBe(
+            entriesLost === -1,
+          )
           ;({ outputs } = await started.result())
         })
         // The run drops the last entries of the log that may be uncommitted, and reports their number.

@@ -9,7 +9,7 @@ import type { Inspection } from '../../quorum/status/inspection.ts'
 import { queryIfReachable, whyNoAnswer } from '../../quorum/status/reached-by.ts'
 import { RefusedError } from '../../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../../common/look-up.ts'
-import { findReturnedWrites } from './returned-writes.ts'
+import { findFencedWrites, findReturnedWrites } from './returned-writes.ts'
 import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 
 export const inventoryLeftOut = defineAction({
@@ -51,7 +51,10 @@ export const inventoryLeftOut = defineAction({
       foreign: looks.flatMap(({ why }) => why ?? []),
       away: hosts('away'),
       ...(await fences),
-      written: await findReturnedWrites(context, cluster, hosts('back')),
+      written: [
+        ...(await findReturnedWrites(context, cluster, hosts('back'))),
+        ...(await findFencedWrites(context, cluster, hosts('back'))),
+      ],
     }
   },
 })

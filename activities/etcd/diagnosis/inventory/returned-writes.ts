@@ -1,3 +1,5 @@
+import { etcd as plugin } from '../../../../dsl/etcd/plugin.ts'
+import { recordOf } from '../../../../dsl/util/json.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
 import { withinTime } from '../../../common/within-time.ts'
 import type { ActionContext } from '../../../engine/action/action.ts'
@@ -36,6 +38,23 @@ export async function findReturnedWrites(
   return [
     `${quorum} These keys are missing or different in ${cluster} (newest first): ${keyNames(found.value).join(', ')}. The data of the old members is moved aside, not deleted.`,
   ]
+}
+
+/** Repeats what a worker found on the hosts that it has fenced. Their stopped members cannot be compared again. */
+export async function findFencedWrites(
+  { runs }: ActionContext,
+  cluster: string,
+  hosts: readonly string[],
+): Promise<string[]> {
+  if (!runs || hosts.length === 0) return []
+  const done = await Promise.all(
+    (await runs.latest(cluster, plugin.system.fence)).map((key) => runs.actionsOf(key)),
+  )
+  const outputs = done.flat().map(({ output }) => recordOf(output))
+  return hosts.flatMap((host) => {
+    const written = outputs.find((one) => one['host'] === host && one['written'])?.['written']
+    return typeof written === 'string' ? `A worker has fenced ${host}. ${written}` : []
+  })
 }
 
 /** The old member goes on serving during the comparison. */

@@ -8,12 +8,13 @@ import { readDataDirectories } from '../../access/host/data-directories.ts'
 import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { readWalSegment } from '../../access/host/wal-end.ts'
 import { inspectCurrentMembers } from '../../quorum/status/as-it-is.ts'
-import { isContinued, type LeftoverFacts, type LiveCluster, whyNeeded } from './judge.ts'
+import { covers, isContinued, type LeftoverFacts, type LiveCluster, whyNeeded } from './judge.ts'
 import { findOldBackups } from './old-backups.ts'
 import { readLeftovers } from './read.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { findBackups } from '../../backup/snapshots/store.ts'
 import { backupLocations } from '../../backup/snapshots/destinations.ts'
+import { compareLogs } from '../../backup/history/compare-logs.ts'
 import { findLostBackups } from '../../backup/history/lost-backups.ts'
 import { withLogEvidence } from '../../backup/history/member-data.ts'
 import { positionInHistory } from '../../backup/history/place.ts'
@@ -55,7 +56,7 @@ export async function findLeftovers(context: ActionContext, clusterName: string,
   const listed = read.flatMap(({ found }) => found)
   const serving = live.healthy ? servingHosts({ context, cluster }, seen) : []
   const [all, backups] = await Promise.all([
-    withPlaces(serving, listed, live),
+    withOwnWrites(context, listed).then((compared) => withPlaces(serving, compared, live)),
     findOldBackups({ context, cluster }, live),
   ])
   return {
@@ -65,6 +66,23 @@ export async function findLeftovers(context: ActionContext, clusterName: string,
     openOn: new Map(read.map(({ name, openHere }) => [name, openHere])),
     unknown: hosts.flatMap((host) => ('why' in host ? [`${host.name} could not be read: ${host.why}`] : [])),
   }
+}
+
+/** Compares the logs that seem redundant, because the members of one cluster can have diverged. */
+async function withOwnWrites<Facts extends LeftoverFacts>(context: ActionContext, all: readonly Facts[]) {
+  const read = ({ host, holds }: Facts) =>
+    readWalSegment(context.host(host), holds?.log ?? '', context.signal)
+  const isContained = async (one: Facts): Promise<boolean> => {
+    // One pair at a time, because a log can have 64 MB.
+    for (const other of all.filter((each) => covers(each, one))) {
+      const compared = await attempt(async () => compareLogs(await read(one), await read(other)))
+      if ('value' in compared && compared.value?.mayHaveWrites === false) return true
+    }
+    return false
+  }
+  const compared: Facts[] = []
+  for (const one of all) compared.push({ ...one, mayHaveOwnWrites: !(await isContained(one)) })
+  return compared
 }
 
 /** Places the directories that have the live cluster's IDs, because a cluster that started again has the same ones. */

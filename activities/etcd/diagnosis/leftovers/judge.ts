@@ -28,6 +28,8 @@ export interface LeftoverFacts extends LeftEntry {
   readonly holds?: DataDirectory | undefined
   /** The end of that WAL. Only read if it affects the decision. */
   readonly end?: WalEnd | undefined
+  /** True unless the log of a directory that `covers` it was read and has its writes. */
+  readonly mayHaveOwnWrites?: boolean
   /** True if the run removed the member while the cluster had quorum, and found no writes that only this member had. */
   readonly wasRemoved: boolean
   /** Its place in the history of the live cluster. Only determined if its IDs are those of the live cluster. */
@@ -57,15 +59,15 @@ export function whyNeeded(
   if (holds.identity === undefined) return 'unreadable'
   if (isContinued(one, live))
     return ['same', 'behind', undefined].includes(one.place) ? undefined : 'last-copy'
-  return all.some((other) => covers(other, one)) ? undefined : 'last-copy'
+  return !one.mayHaveOwnWrites && all.some((other) => covers(other, one)) ? undefined : 'last-copy'
 }
 
 /**
- * Checks whether `one` makes `other` redundant: the more up-to-date log contains every committed entry of the other.
+ * Checks whether `one` can make `other` redundant: in one history, the more up-to-date log contains every committed entry of the other.
  * Source: the Raft paper, section 5.4. A forced recovery forks a cluster but keeps its ID, so only logs from the same
  * member or the same run are compared.
  */
-function covers(one: LeftoverFacts, other: LeftoverFacts): boolean {
+export function covers(one: LeftoverFacts, other: LeftoverFacts): boolean {
   const [mine, theirs] = [one.holds?.identity, other.holds?.identity]
   if (!one.end || !other.end || one.isIncomplete || !mine || mine.clusterId !== theirs?.clusterId)
     return false

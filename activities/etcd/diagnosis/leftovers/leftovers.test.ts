@@ -85,6 +85,11 @@ test.each<[string, LeftoverFacts[], (string | undefined)[]]>([
     ['last-copy', undefined],
   ],
   [
+    'a shorter log of another history',
+    [data('h1', 'c0', 'a', { ...upTo(2, 5), mayHaveOwnWrites: true }), data('h2', 'c0', 'b', upTo(2, 9))],
+    ['last-copy', 'last-copy'],
+  ],
+  [
     'a log that was not read',
     [data('h1', 'c0', 'a'), data('h2', 'c0', 'b', upTo(2, 9))],
     ['last-copy', 'last-copy'],

@@ -3,11 +3,18 @@ import { oneLine } from '../../../../dsl/util/text.ts'
 import { attempt } from '../../../common/failure.ts'
 import { readMounts, pathOnHost } from '../../config/files/mounts.ts'
 import { readWrittenSettings } from '../../config/files/settings-on-host.ts'
-import { hasFailed, judgeLog, type LastStart, messageIn } from '../../access/managers/exit-cause.ts'
+import {
+  hasFailed,
+  unknownExit,
+  judgeLog,
+  type LastStart,
+  messageIn,
+} from '../../access/managers/exit-cause.ts'
 import { readLastStart, readLastStartIn } from '../../access/managers/last-start.ts'
 import { readServiceState } from '../../access/managers/manager.ts'
 import { logOf } from '../../access/host/names.ts'
 import { jobsDirectory } from '../../../host/ssh/job.ts'
+import { setAsideMs } from './moves.ts'
 import type { ObservedHost } from './observation.ts'
 import type { EtcdHost } from '../../access/host/etcd-host.ts'
 import { bytesText } from '../../../../dsl/util/duration.ts'
@@ -36,6 +43,9 @@ export async function examineLastExit(target: EtcdHost, before: ObservedHost): P
     lastStart = (await inOwnFile(target)) ?? lastStart
   if (service !== 'running' && !hasFailed(lastStart)) lastStart = (await failedStart(target)) ?? lastStart
   if (lastStart.cause === 'outOfMemory') lastStart = await withMemoryLimit(target, lastStart)
+  const isOfFormerData = before.copies.some(({ path }) => Date.parse(lastStart.at) < (setAsideMs(path) ?? 0))
+  if (service === 'stopped' && before.data === 'there' && lastStart.remedy === 'replace' && isOfFormerData)
+    lastStart = unknownExit('It has not been started since its data was replaced.')
   return { ...before, service, lastStart }
 }
 

@@ -36,6 +36,7 @@ export const fenceOldMember = defineAction({
     recovery: z
       .string()
       .describe('The run whose approval covers the fence; "" if the host was already fenced'),
+    host: z.string().default('').describe('The host'),
     written: z.string().describe('What the comparison of its keys found'),
   }),
   example: { cluster: 'demo', host: 'host-2' },
@@ -49,14 +50,14 @@ export const fenceOldMember = defineAction({
       throw new RefusedError(`${asked.host} was not fenced. ${verdict.why}`, {
         precondition: 'fence-approved',
       })
-    if (verdict.is !== 'approved') return { recovery: '', written: '' }
+    if (verdict.is !== 'approved') return { recovery: '', host: asked.host, written: '' }
     const written = await compareReturned(target, status)
     await stopAndFence(target, (status?.leader ?? '0') === '0').catch((error: unknown) => {
       // A stopped member cannot be compared again.
       if (error instanceof ActionError) error.message += ` ${written}`
       throw error
     })
-    return { recovery: verdict.recovery, written }
+    return { recovery: verdict.recovery, host: asked.host, written }
   },
 })
 

@@ -216,11 +216,17 @@ function chooseCopy(question: Question): Choice {
     copies,
   )
   const isCorrupted = rivals.some(
-    (one) => one.kind === 'survivor' && source.kind === 'survivor' && one.log && one.log.index === source.log?.index && one.ownWrites === undefined && one.clusterId === source.clusterId,
+    (one) =>
+      one.kind === 'survivor' &&
+      source.kind === 'survivor' &&
+      one.log &&
+      one.log.index === source.log?.index &&
+      one.ownWrites === undefined &&
+      one.clusterId === source.clusterId,
   )
   if (rivals.length > 0)
     throw new RefusedError(
-      `The copies of ${request.cluster} have diverged and cannot be merged, so choose the one to keep. The others are not deleted. ${isCorrupted ? 'Their logs show no difference, so one of the databases may be corrupted. ' : ''}${optionsText(request, [...new Set([source, ...rivals, ...read])])}`,
+      `The copies of ${request.cluster} have diverged and cannot be merged, so choose the one to keep. The others are not deleted. ${isCorrupted ? 'Their logs show no difference, so one of the databases may be corrupted. ' : ''}${optionsText(question, [...new Set([source, ...rivals, ...read])])}`,
       { code: 'source-undecided' },
     )
   return { source, because: reasonFor(source, question) }
@@ -234,8 +240,19 @@ function restoredFromUnknown(source: Copy, { survey, request }: Question): reado
   return survey.copies.filter((one) => one.standing === 'unfinished' && isLater(one)).slice(0, 1)
 }
 
-const optionsText = (request: RecoveryRequest, copies: readonly Copy[]): string =>
-  copies.map((one) => `For ${describeCopy(one)}, run ${commandForCopy(request, one)}.`).join(' ')
+function optionsText(
+  { survey, request }: Pick<Question, 'survey' | 'request'>,
+  copies: readonly Copy[],
+): string {
+  const off = [...new Set([...request.acknowledgeUnreachable, ...survey.unreachable])]
+  const confirming = { ...request, acknowledgeUnreachable: off }
+  return sentences(
+    ...copies.map((one) => `For ${describeCopy(one)}, run ${commandForCopy(confirming, one)}.`),
+    off.length > request.acknowledgeUnreachable.length &&
+      `With these commands, you confirm that etcd will stay stopped on ${off.join(', ')}.`,
+    survey.isWorkerTemporary && 'Add --local to the command.',
+  )
+}
 
 function reasonFor(source: Copy, { survey, request, situation }: Question): string {
   const subject = nameCopy(source).replace('the', 'The')
@@ -272,7 +289,8 @@ function whyNoSource({ survey, request, situation }: Question): string {
           : [`No usable copy is known to have writes that ${cluster} has lost.`, ...rejected]
   return sentences(
     ...problem,
-    others.length > 0 && `These copies are only restored if you name them. ${optionsText(request, others)}`,
+    others.length > 0 &&
+      `These copies are only restored if you name them. ${optionsText({ survey, request }, others)}`,
     'If you have a snapshot elsewhere, pass it to etcd-recover as snapshotHost and snapshotPath. For a file on this machine, use --local --snapshot FILE.',
   )
 }

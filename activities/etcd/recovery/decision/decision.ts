@@ -89,6 +89,19 @@ export function recoverCommand(
   return commandText({ runbook: 'etcd-recover', cluster, inputs: { ...inputs, ...confirmed } })
 }
 
+/** Returns the command that makes this request. */
+export function repeatCommand(request: RecoveryRequest): string {
+  const { way, host, directory, snapshotHost, snapshotPath, keepLeases, prepare } = request
+  const inputs = {
+    ...{ way: way === 'recommended' ? '' : way, host, directory, snapshotHost, snapshotPath },
+    ...{ keepLeases: keepLeases ? 'true' : '', prepare: prepare ? '' : 'false' },
+  }
+  return recoverCommand(
+    request,
+    Object.fromEntries(Object.entries(inputs).filter(([, value]) => value !== '')),
+  )
+}
+
 export function commandForCopy(request: RecoveryRequest, one: Copy): string {
   const { host, path } = one
   if (one.kind === 'backup') return recoverCommand(request, { snapshotHost: host, snapshotPath: path })

@@ -14,7 +14,7 @@ import { layoutOn } from '../../access/client/look-up.ts'
 import { refuseStaticPod } from '../../access/managers/static-pod.ts'
 import { serviceManager } from '../../access/managers/manager.ts'
 import { canRestore } from '../restore/can-restore.ts'
-import { decision, type ChosenSource } from './decision.ts'
+import { decision, repeatCommand, type ChosenSource } from './decision.ts'
 import { databaseFile } from '../survey/copy.ts'
 import { quorumOf } from '../../quorum/status/serving.ts'
 import { restoreToken } from '../restore/restore-stage.ts'
@@ -103,7 +103,7 @@ export const recoverPlan = defineAction({
     const open = unreachable.filter((host) => !acknowledged.includes(host))
     if (open.length > 0) {
       throw new RefusedError(
-        `${open.join(', ')} cannot be reached, so etcd there cannot be fenced. Bring the host back, or make sure that etcd will never start there again with its old data and add the host to acknowledgeUnreachable.`,
+        `${open.join(', ')} cannot be reached, so etcd there cannot be fenced. Bring the host back, or make sure that etcd will never start there again with its old data and add the host to acknowledgeUnreachable${request.accepts === 'any' ? `: ${repeatCommand({ ...request, acknowledgeUnreachable: [...acknowledged, ...open] })}` : ''}.`,
         { code: 'host-unreachable' },
       )
     }

@@ -95,7 +95,9 @@ function ofOtherHistories({ source, givenUp, survey }: RecoveryDecision): FoundC
     const also = isInPlace(one) ? followers.map(({ host }) => host).join(', ') : ''
     return `${describeCopy(one)}${also && ` and its copy on ${also}`}`
   }
-  const places = lost.map((one) => (one.kind === 'backup' ? 'a backup' : one.host))
+  const places = lost.map((one) =>
+    one.kind === 'backup' ? 'a backup' : `${one.host}${one.ownWrites ? ` (at least ${one.ownWrites})` : ''}`,
+  )
   return [
     ...consequence(
       'loss',

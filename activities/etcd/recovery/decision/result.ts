@@ -3,7 +3,8 @@ import { commandText } from '../../../../dsl/program/named-command.ts'
 import type { DecidedRecovery } from '../../../../views/recovery-decision.ts'
 import { blankOf } from '../../../common/blank.ts'
 import { problemsOf } from '../../../common/problems.ts'
-import { nameCopy, placeOf } from '../survey/copy.ts'
+import { sentences } from '../../../engine/action/finding.ts'
+import { describeCopy, nameCopy, placeOf } from '../survey/copy.ts'
 import { authTodoOf } from './auth-changes.ts'
 import { isRestoring, type Restoring, wayOf } from './decision.ts'
 import { entryCounts, isContinuous, knownRevision } from './loss.ts'
@@ -40,7 +41,7 @@ export const recoveryResult = z.strictObject({
 })
 
 export function recoveryResultOf(decision: Revised): z.output<typeof recoveryResult> {
-  const { survey, loss, progress, request } = decision
+  const { survey, loss, progress, request, givenUp } = decision
   const { restored, tried, saved = [], plan } = progress
   const source = isRestoring(decision) ? decision.source : undefined
   const entries =
@@ -58,8 +59,13 @@ export function recoveryResultOf(decision: Revised): z.output<typeof recoveryRes
     revision: source?.revision ?? 0,
     keys: source?.keys ?? -1,
     takenAt: (source?.kind === 'backup' && source.takenAt) || 'an unknown time',
-    knownRevision: knownRevision(survey),
-    lost: describeLoss(decision),
+    knownRevision: Math.max(knownRevision(survey), source?.revision ?? 0),
+    lost: sentences(
+      describeLoss(decision),
+      source &&
+        givenUp.length > 0 &&
+        `Given up, but not deleted: ${givenUp.map(describeCopy).join(', and ')}.`,
+    ),
     lostCount:
       loss.kind === 'none'
         ? 0
@@ -109,6 +115,7 @@ function leftToDo({ request, survey, progress }: Restoring<Revised>, leftOut: st
       saved.length > 0 && `Look for writes worth keeping in the replaced data: ${saved.join(', ')}`,
       survey.hosts.some(({ data }) => data === 'there') &&
         `Once you no longer need the old data: ${run('etcd-clean-up')}`,
+      survey.isWorkerTemporary && 'Without a running worker, add --local to each quorate command.',
     ),
   ]
 }

@@ -117,6 +117,8 @@ function resurveyed(before: Restoring, later: RecoverySurvey): RecoveryDecision 
     ...first,
     ...{ hosts, copies, named, rejected, unlisted, unknown, claimedRevision, backupVerdict, partial },
     stranded: later.stranded,
+    // The first survey may not have read the databases.
+    diagnosis: situation === 'down' && !stopsFirst ? later.diagnosis : first.diagnosis,
     hasLostWrites: first.hasLostWrites || later.hasLostWrites || before.givenUp.length > 0,
   }
   // Members that keep running cannot be read, so only the backups are compared again.

@@ -108,7 +108,7 @@ export function describeCopy(one: Copy): string {
   const { revision, ownWrites, latestKeys } = one
   const backup = one.kind === 'backup' ? one : undefined
   const facts = [
-    revision !== undefined && `revision ${revision}`,
+    revision && `revision ${revision}`,
     backup?.takenAt && `taken at ${backup.takenAt}${backup.isOfStop ? ' by a forced stop' : ''}`,
     backup?.cluster && `of cluster ${backup.cluster}`,
     one.kind === 'database' && 'no usable log',

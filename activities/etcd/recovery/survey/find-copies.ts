@@ -59,8 +59,9 @@ export async function findCopies(scope: ClusterScope, around: Surroundings, sear
   const read = await Promise.all(
     ranked.map(async (one): Promise<Examined | []> => {
       const { copy } = one
-      if (copy.kind === 'backup' || !copy.aside || !(isNamed(one) || isWorthReading(copy, ranked, around)))
-        return one
+      if (copy.kind === 'backup' || !copy.aside) return one
+      if (!isNamed(one) && !isWorthReading(copy, ranked, around))
+        return copy.standing === 'candidate' ? { ...one, copy: { ...copy, standing: 'unused' } } : one
       const opened = await withDatabase(etcdHost({ ...scope, host: copy.host }, scope.context), {
         ...one,
         copy,
