@@ -35,6 +35,8 @@ export interface Recovery {
   readonly apiReadyMs?: number | undefined
   /** The data that the run restored, if any. */
   readonly source?: RecoverySource | undefined
+  /** Why writes may be lost although the run only started the members, as when it finishes a restore. */
+  readonly whyStartLoses?: string | undefined
   /** A sentence describing the cluster as last observed. */
   readonly now: string
 }
@@ -82,6 +84,8 @@ export interface RecoverySource {
   readonly ledUntilMs?: number | undefined
   /** Absent if the run restored leases as they were, although they may have been outdated. */
   readonly leases?: 'replaced' | 'valid' | undefined
+  /** The copies whose own writes the restore gave up. */
+  readonly givenUp?: readonly string[]
   /** True if a rollback removed the restored data. */
   readonly undone: boolean
   /** The number of revisions (for a snapshot) or log entries (for a survivor) known to be lost. */
@@ -128,7 +132,7 @@ export const recoveryLines = (recovery: Recovery): readonly string[] =>
 
 /** Summarizes the outage and the data loss in a few words, for lists. */
 export const recoveryInShort = (recovery: Recovery): string =>
-  `write outage: ${outageText(recovery)}; lost: ${lossText(recovery.source)}`
+  `write outage: ${outageText(recovery)}; lost: ${lossText(recovery)}`
 
 function wrongWording(recovery: Recovery): Wording {
   const { wrong, unproven, planned, requested, wrongData } = recovery
@@ -191,7 +195,7 @@ function windowText(recovery: Recovery): string {
 
 /** Returns the opening line of a report. */
 export const recoveryHeadline = (recovery: Recovery): string =>
-  `${isPlanned(recovery) ? `Planned ${plannedWork(recovery)}` : `Recovery from ${recovery.wrongData ? 'wrong data' : 'quorum loss'}`}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery.source)}${windowText(recovery)}.`
+  `${isPlanned(recovery) ? `Planned ${plannedWork(recovery)}` : `Recovery from ${recovery.wrongData ? 'wrong data' : 'quorum loss'}`}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery)}${windowText(recovery)}.`
 
 const estimateSources = { log: "a member's log", changes: 'the continuous backup' }
 
@@ -285,15 +289,17 @@ function sourceWording({ source, stopped, planned }: Recovery): Wording {
   ]
 }
 
-export function lossText(source: RecoverySource | undefined): string {
+export function lossText({ source, whyStartLoses }: Recovery): string {
+  if (whyStartLoses) return lostAmountText(lossOf(0, whyStartLoses), false)
   if (source === undefined || source.undone) return 'nothing due to this run'
   return lostAmountText(lossOf(source.lost, source.whyMore), source.kind === 'survivor')
 }
 
 export function lossWording(recovery: Recovery): Wording {
-  const { source } = recovery
-  if (source === undefined || source.undone) return [`${lossText(source)}.`]
-  const { revision, lost, whyMore, objects } = source
+  const { source, whyStartLoses } = recovery
+  if (whyStartLoses) return [`${lossText(recovery)}. `, { quoted: whyStartLoses }]
+  if (source === undefined || source.undone) return [`${lossText(recovery)}.`]
+  const { revision, lost, whyMore, objects, givenUp } = source
   // The revisions of the replaced data belong to another history.
   const after =
     revision === undefined || recovery.wrongData || source.isApart || (lost === 0 && whyMore === '')
@@ -301,8 +307,9 @@ export function lossWording(recovery: Recovery): Wording {
       : `, after revision ${revision}`
   const why = whyMore === '' ? [] : [' ', { quoted: whyMore }]
   return [
-    `${lossText(source)}${after}${windowText(recovery)}.`,
+    `${lossText(recovery)}${after}${windowText(recovery)}.`,
     ...why,
+    ...(givenUp ? [' Given up, but not deleted: ', { quoted: givenUp.join(', and ') }, '.'] : []),
     ...(objects === undefined ? [] : objectWording(objects)),
   ]
 }

@@ -61,6 +61,7 @@ export class RecoveryCollector {
     const { survey, atMs } = this.#first
     const probedMs = availability?.writes.firstMs ?? 0
     const latestMs = Math.min(this.#writableMs, probedMs > this.#downMs ? probedMs : Infinity)
+    const { source, loss } = this.#decided ?? {}
     const own: Recovery = {
       ...(this.#stopMs !== undefined && { planned: true }),
       ...(this.#isWrongData && { wrongData: true }),
@@ -78,6 +79,7 @@ export class RecoveryCollector {
             : 'notWatched',
       apiReadyMs: this.#apiReadyMs,
       source: this.#placed > 0 ? this.#source : undefined,
+      ...(this.#started && source?.kind === 'start' && loss && 'why' in loss && { whyStartLoses: loss.why }),
       now,
     }
     return withEarlierEvidence(own, survey, earlier)
@@ -161,7 +163,7 @@ export class RecoveryCollector {
   }
 }
 
-function sourceOf({ source, loss, leases }: DecidedRecovery): RecoverySource | undefined {
+function sourceOf({ source, loss, leases, givenUp }: DecidedRecovery): RecoverySource | undefined {
   if (source.kind === 'start') return undefined
   const { kind, host, path, member, cluster, revision, takenAt, wholeUntil, completeUntil } = source
   const msOf = (time = '') => numberIn(Date.parse(time))
@@ -172,6 +174,7 @@ function sourceOf({ source, loss, leases }: DecidedRecovery): RecoverySource | u
     ...(kind !== 'backup' && defined({ ledUntilMs: msOf(completeUntil) })),
     ...(!source.isContinuous && { isApart: true }),
     ...(leases !== 'kept' && { leases }),
+    ...(givenUp.length > 0 && { givenUp }),
     undone: false,
     lost: 'count' in loss ? loss.count : 0,
     whyMore: 'why' in loss ? loss.why : '',

@@ -116,7 +116,7 @@ function lossFigures({ recovery, restored, incomplete, answer }: Report) {
       : 'revisions'
   const withoutRecovery = count === null ? 'not counted' : counted(count, ...units.values)
   return {
-    lost: recovery ? lossText(source) : incomplete ? unknownIfIncomplete : withoutRecovery,
+    lost: recovery ? lossText(recovery) : incomplete ? unknownIfIncomplete : withoutRecovery,
     lostCount: count,
     lostUnit: count === null ? null : unit,
     lostExact: count !== null && whyMore === '',

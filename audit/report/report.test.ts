@@ -109,6 +109,27 @@ describe('the report on a recovery that recorded its decision', () => {
   }
   const unknown = { kind: 'unknown', why: 'Nobody knows.' }
 
+  test('names the data that was given up', () => {
+    const one = {
+      ...decision({ kind: 'survivor', isContinuous: false }, unknown),
+      givenUp: ['the data on h2'],
+    }
+    expect(linesOf(one)).toContain('Given up, but not deleted: the data on h2.')
+  })
+
+  test('does not say that a start lost nothing if it finished a restore', () => {
+    const { recovery } = reportOf((story) => {
+      action(story, { step: 's', action: 'recover.survey' }, 'read', () => ({
+        lost: true,
+        verdict: 'yes',
+        hosts,
+      }))
+      story.tell('recovery.decided', {}, { decision: decision({ kind: 'start', hosts: ['h1'] }, unknown) })
+      action(story, { step: 't', action: 'service.startTogether' }, 'read', () => ({}))
+    }, 'done')
+    expect(recovery && recoveryLines(recovery)).toContain('Lost: an unknown number of writes. Nobody knows.')
+  })
+
   test.each<[string, Json, RegExp]>([
     [
       'a survivor',

@@ -73,7 +73,8 @@ export async function compareReturned(target: EtcdHost, status: EndpointStatus |
   const quorum = status.leader === '0' ? '' : 'The old members had formed a quorum. '
   if ('why' in found)
     return `${quorum}Its keys at revision ${status.revision} could not be compared: ${found.why}`
-  if (found.value.length === 0) return `${quorum}Its newest key is identical in ${cluster.name}.`
+  if (found.value.length === 0)
+    return `${quorum}Just before it was stopped, its newest key was identical in ${cluster.name}.`
   const order = found.value.length === mostKeys ? `the newest ${mostKeys}` : 'newest first'
   return `${quorum}It has writes that are missing or different in ${cluster.name} (${order}): ${keyNames(found.value).join(', ')}.`
 }

@@ -1,7 +1,7 @@
 import { type RuleFinding, found, findingMessage } from '../../findings/explain.ts'
 import type { Lost } from '../../findings/quorum.ts'
 import { afterRepair, ifRepairFails, run, type RunProposal } from '../../findings/remedies.ts'
-import { setAsideByRestore } from '../observe/moves.ts'
+import { setAsideByRestore, setAsideMs } from '../observe/moves.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgePeering, renewCertificates } from './peers.ts'
 import { hasExpired, judgeEnded, renewal, troubleOf, whyUnknown } from './member-down.ts'
@@ -145,7 +145,8 @@ function judgeStart(seen: Observation, lost: Lost): OutageVerdict {
   // A restored WAL has term 1 until the first election (`saveWALAndSnap` in etcdutl/snapshot/v3_snapshot.go).
   const restored = stopped.filter(({ walEnd, copies }) => walEnd?.term === 1 && copies.length > 0)
   const formerData = restored.map(
-    ({ host, copies }) => `${copies.map(({ path }) => path).join(' or ')} on ${host}`,
+    ({ host, copies }) =>
+      `${copies.toSorted((a, b) => (setAsideMs(a.path) ?? 0) - (setAsideMs(b.path) ?? 0)).at(-1)?.path} on ${host}`,
   )
   const finding =
     restored.length === 0

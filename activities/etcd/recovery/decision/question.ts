@@ -229,13 +229,15 @@ export function completeUntil(decision: Restoring): string | undefined {
   return ledMs > 0 ? new Date(ledMs).toISOString() : undefined
 }
 
-function briefLoss(decision: Restoring): string {
+function briefLoss(decision: Restoring<Revised>): string {
   const { source, loss, survey, request } = decision
   if (loss.kind === 'none') return 'none'
   const until = completeUntil(decision)?.slice(0, 19).replace('T', ' ')
   if (source.kind === 'backup') {
     if (until) return `any writes after ${until} UTC`
     if (source.cluster) return `all writes of ${request.cluster}`
+    if (decision.progress.snapshot?.own === false)
+      return `all writes of ${request.cluster}, if this is another cluster's snapshot`
     return source.takenAt ? 'all writes that the backup lacks' : 'all writes since the backup (age unknown)'
   }
   const [known, own = Infinity] = [knownRevision(survey), source.revision]

@@ -4,7 +4,7 @@ import type { DecidedRecovery } from '../../../../views/recovery-decision.ts'
 import { blankOf } from '../../../common/blank.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { sentences } from '../../../engine/action/finding.ts'
-import { describeCopy, nameCopy, placeOf } from '../survey/copy.ts'
+import { describeCopy, placeOf } from '../survey/copy.ts'
 import { authTodoOf } from './auth-changes.ts'
 import { isRestoring, type Restoring, wayOf } from './decision.ts'
 import { entryCounts, isContinuous, knownRevision } from './loss.ts'
@@ -82,9 +82,23 @@ export function recoveryResultOf(decision: Revised): z.output<typeof recoveryRes
     backupHost: restored?.backupHost ?? '',
     patroni: [...(restored?.patroni ?? []), ...(restored?.patroniAdvice ?? [])],
     kubernetes: progress.kubernetes ?? blankOf(kubernetesOutcome),
-    todo: isRestoring(decision) ? [...authTodoOf(decision), ...leftToDo(decision, leftOut)] : [],
+    todo: isRestoring(decision)
+      ? [...authTodoOf(decision), ...leftToDo(decision, leftOut)]
+      : leftAfterStart(decision),
   }
 }
+
+/** The run that was interrupted did not get to the steps that follow a restore. */
+function leftAfterStart({ survey, request: { cluster } }: Revised): string[] {
+  if (survey.diagnosis.code !== 'quorum-restore-unfinished') return []
+  return [
+    restartClients,
+    `Check the inventory and Patroni, which the restore may have left unfinished: ${commandText({ runbook: 'etcd-inspect', cluster })}`,
+    `Take a backup: ${commandText({ runbook: 'etcd-backup', cluster })}`,
+  ]
+}
+
+const restartClients = 'Restart every client that watches the cluster.'
 
 function leftToDo({ request, survey, progress }: Restoring<Revised>, leftOut: string): string[] {
   const { plan, restored, kubernetes, saved = [] } = progress
@@ -99,7 +113,7 @@ function leftToDo({ request, survey, progress }: Restoring<Revised>, leftOut: st
         `Free space, so that the cluster accepts writes: ${run('etcd-maintenance', { keep: '0' })}`,
       restored?.patroniAdvice,
       retired && `Point the clients at ${plan.endpoints.join(',')}.`,
-      planes.length === 0 && 'Restart every client that watches the cluster.',
+      planes.length === 0 && restartClients,
       obstacles.length > 0 &&
         `Restart the control plane components that the run could not. ${obstacles.join(' ')}`,
       away.length > 0 &&
@@ -125,7 +139,7 @@ export function auditRecordOf(decision: Revised): DecidedRecovery {
   const { situation, source, loss, givenUp, request, progress } = decision
   const common = {
     quorate: 'recovery/1',
-    ...{ situation, loss, givenUp: givenUp.map(nameCopy) },
+    ...{ situation, loss, givenUp: givenUp.map(describeCopy) },
     members: Object.fromEntries(progress.plan.seats.map(({ member, host }) => [member, host])),
     leases: !mayLoseWrites(decision) ? 'valid' : request.keepLeases ? 'kept' : 'replaced',
   } as const
