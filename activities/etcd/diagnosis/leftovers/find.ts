@@ -8,7 +8,7 @@ import { readDataDirectories } from '../../access/host/data-directories.ts'
 import { type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { readWalSegment } from '../../access/host/wal-end.ts'
 import { inspectCurrentMembers } from '../../quorum/status/as-it-is.ts'
-import { covers, isContinued, type LeftoverFacts, type LiveCluster, whyNeeded } from './judge.ts'
+import { isContinued, type LeftoverFacts, type LiveCluster, outranks, whyNeeded } from './judge.ts'
 import { findOldBackups } from './old-backups.ts'
 import { readLeftovers } from './read.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
@@ -74,7 +74,7 @@ async function withOwnWrites<Facts extends LeftoverFacts>(context: ActionContext
     readWalSegment(context.host(host), holds?.log ?? '', context.signal)
   const isContained = async (one: Facts): Promise<boolean> => {
     // One pair at a time, because a log can have 64 MB.
-    for (const other of all.filter((each) => covers(each, one))) {
+    for (const other of all.filter((each) => outranks(each, one))) {
       const compared = await attempt(async () => compareLogs(await read(one), await read(other)))
       if ('value' in compared && compared.value?.mayHaveWrites === false) return true
     }

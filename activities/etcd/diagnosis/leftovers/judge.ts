@@ -28,7 +28,7 @@ export interface LeftoverFacts extends LeftEntry {
   readonly holds?: DataDirectory | undefined
   /** The end of that WAL. Only read if it affects the decision. */
   readonly end?: WalEnd | undefined
-  /** True unless the log of a directory that `covers` it was read and has its writes. */
+  /** True unless the log of a directory that `outranks` it was read and has its writes. */
   readonly mayHaveOwnWrites?: boolean
   /** True if the run removed the member while the cluster had quorum, and found no writes that only this member had. */
   readonly wasRemoved: boolean
@@ -59,7 +59,7 @@ export function whyNeeded(
   if (holds.identity === undefined) return 'unreadable'
   if (isContinued(one, live))
     return ['same', 'behind', undefined].includes(one.place) ? undefined : 'last-copy'
-  return !one.mayHaveOwnWrites && all.some((other) => covers(other, one)) ? undefined : 'last-copy'
+  return !one.mayHaveOwnWrites && all.some((other) => outranks(other, one)) ? undefined : 'last-copy'
 }
 
 /**
@@ -67,7 +67,7 @@ export function whyNeeded(
  * Source: the Raft paper, section 5.4. A forced recovery forks a cluster but keeps its ID, so only logs from the same
  * member or the same run are compared.
  */
-export function covers(one: LeftoverFacts, other: LeftoverFacts): boolean {
+export function outranks(one: LeftoverFacts, other: LeftoverFacts): boolean {
   const [mine, theirs] = [one.holds?.identity, other.holds?.identity]
   if (!one.end || !other.end || one.isIncomplete || !mine || mine.clusterId !== theirs?.clusterId)
     return false
