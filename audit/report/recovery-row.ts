@@ -101,7 +101,7 @@ const units = {
 function lossFigures({ recovery, restored, incomplete, answer }: Report) {
   const { fromMs, untilMs } = (recovery && lostWindow(recovery)) ?? {}
   const source = recovery?.source?.undone ? undefined : recovery?.source
-  const { lost = 0, whyMore = '' } = source ?? {}
+  const { lost = 0, whyMore = recovery?.whyStartLoses ?? '' } = source ?? {}
   const count = recovery
     ? (whyMore !== '' && lost === 0) || (!source && answer.outcome !== 'done')
       ? null

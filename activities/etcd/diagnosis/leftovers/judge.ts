@@ -63,8 +63,8 @@ export function whyNeeded(
 }
 
 /**
- * Checks whether `one` can make `other` redundant: in one history, the more up-to-date log contains every committed entry of the other.
- * Source: the Raft paper, section 5.4. A forced recovery forks a cluster but keeps its ID, so only logs from the same
+ * Checks whether `one` can make `other` redundant: in one history, the more up-to-date log contains every
+ * committed entry of the other. Source: the Raft paper, section 5.4. A forced recovery forks a cluster but keeps its ID, so only logs from the same
  * member or the same run are compared.
  */
 export function outranks(one: LeftoverFacts, other: LeftoverFacts): boolean {
