@@ -206,6 +206,19 @@ tests:
         - service.enable: { host: host-1 }
         - service.startTogether: { hosts: [host-1] }
 
+  - name: the start of restored members finishes their restore
+    given:
+      recover.survey: { unfinished: { formerId: c0, spares: [host-4], replaces: c0 } }
+      recover.plan: { seats: [{ member: etcd-3, host: host-4, model: host-4, moved: true }] }
+    decide: [approve]
+    expect:
+      waits: [{ at: consent, message: finish the interrupted restore }]
+      includes:
+        - timeline.begin: { branch: { replaces: c0, parent: '' } }
+        - service.startTogether: { hosts: [host-1, host-2, host-4] }
+        - inventory.remove: { member: etcd-3, keepHost: false, formerId: c0, successor: { host: host-4 } }
+        - patroni.resume
+
   - name: a database without a log is restored as a snapshot
     given:
       recover.survey:

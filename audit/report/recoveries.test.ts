@@ -67,6 +67,17 @@ test('starting a cluster after a planned stop is planned work, and its outage be
   ])
 })
 
+test('a start that may have lost writes has no count', async () => {
+  const decision = {
+    ...{ quorate: 'recovery/1', situation: 'down', givenUp: [], members: {}, leases: 'valid' },
+    source: { kind: 'start', hosts: ['h1'] },
+    loss: { kind: 'unknown', why: 'A restore did not finish.' },
+  }
+  expect(
+    await listed({ ...recovery(), more: (story) => story.tell('recovery.decided', {}, { decision }) }),
+  ).toMatchObject([{ lostCount: null, lostExact: false, lostEvidence: 'A restore did not finish.' }])
+})
+
 test('data that disappears during a planned stop is not planned', async () => {
   expect(await listed(stop, recovery('none'))).toMatchObject([{ kind: 'quorum-lost', planned: false }])
 })

@@ -17,8 +17,10 @@ steps:
     name: start the members that still have their data
     if: inputs.decision.source.kind == "start"
     steps:
-      - call: etcd.start-cluster
+      - id: started
+        call: etcd.start-cluster
         with: { decision: '${{ inputs.decision }}' }
+      - set: { decision: '${{ steps.started }}' }
 
   - id: restore
     name: restore all members
@@ -70,5 +72,5 @@ steps:
 outputs:
   decision: ${{ vars.decision }}
   result: ${{ vars.decision.result }}
-  plan: ${{ inputs.decision.progress.plan }}
+  plan: ${{ vars.decision.progress.plan }}
   after: ${{ steps.after }}

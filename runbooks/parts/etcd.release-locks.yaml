@@ -7,6 +7,7 @@ inputs:
   cluster: { type: cluster }
   replaced: { type: output, of: leases.replace }
   stoppedAt: { type: string, description: A time at which the old cluster had stopped }
+  mayBeHeld: { type: boolean, default: false, description: An earlier run may have put Patroni on hold }
 steps:
   - set: { patroni: '${{ [""].take(0) }}', advice: '${{ [""].take(0) }}' }
   - if: inputs.replaced.leases.size() > 0
@@ -15,7 +16,7 @@ steps:
     retry: { attempts: 3 }
     rescue:
       - notify: { message: 'The restored leases of ${{ inputs.cluster }} will expire late: ${{ failure.message }}' }
-  - if: inputs.replaced.census.patroni.size() > 0
+  - if: inputs.mayBeHeld || inputs.replaced.census.patroni.size() > 0
     name: resume Patroni
     steps:
       - id: resumed

@@ -19,7 +19,6 @@ steps:
   - set:
       plan: ${{ inputs.planned.progress.plan }}
       restore: ${{ inputs.decision.restore }}
-      silent: ${{ inputs.planned.survey.controlPlane.unreachable.filter(h, !(h in inputs.planned.survey.unreachable)) }}
       saved: ${{ inputs.decision.result.saved }}
   - if: '!inputs.planned.stopsFirst' # Otherwise etcd.read-members has fenced them.
     steps:
@@ -96,20 +95,8 @@ steps:
     else: The restored members did not become healthy. The old data is kept on every host. If a rollback is refused because clients have written, retry or abort, and run etcd-inspect.
     noReturn: ${{ inputs.cluster }} is now serving as a new cluster, and a rollback would lose its new writes.
   - id: record
-    forEach: vars.plan.moves
-    as: node
-    steps:
-      - uses: inventory.remove
-        with:
-          member: ${{ node.former }}
-          keepHost: false
-          formerId: ${{ vars.restore.formerId }}
-          successor: { member: '${{ node.member }}', host: '${{ node.host }}' }
-  - if: vars.plan.endpointsBefore != vars.plan.endpoints
-    notify:
-      message: >-
-        The client endpoints of ${{ inputs.cluster }} have changed from ${{ vars.plan.endpointsBefore.join(',') }} to
-        ${{ vars.plan.endpoints.join(',') }}. Update your clients.
+    call: etcd.record-moves
+    with: { plan: '${{ vars.plan }}', formerId: '${{ vars.restore.formerId }}' }
   - id: counted # Clients may be writing already, so use the initial revision. Older etcdutl cannot bump revisions.
     uses: etcd.keys.count
     with:
@@ -139,22 +126,11 @@ steps:
     if: vars.alarm == ""
     uses: etcd.probe.write
   - uses: snapshot.discard
-  - parallel: # Run in parallel, so that a dead host in one step does not delay the other.
-      - id: saved
-        call: etcd.try-backup
-      - id: locks
-        call: etcd.release-locks
-        with:
-          replaced: ${{ vars.restore.replaced }}
-          stoppedAt: '${{ inputs.planned.survey.lost ? vars.restore.replaced.beganAt : steps.timeline.beganAt }}'
-      - id: told
-        if: vars.silent.size() == 0
-        call: etcd-after-change
-      - if: vars.silent.size() > 0 # A control plane host that cannot be reached must not hold up the others.
-        call: etcd-after-change
-        rescue:
-          - notify:
-              { message: 'Not everything that depends on ${{ inputs.cluster }} was updated: ${{ failure.message }}' }
+  - id: resumed
+    call: etcd.resume-clients
+    with:
+      decision: ${{ inputs.decision }}
+      stoppedAt: '${{ inputs.planned.survey.lost ? vars.restore.replaced.beganAt : steps.timeline.beganAt }}'
   - set: { encrypted: '' }
   - if: inputs.decision.source.kind == "survivor"
     steps:
@@ -169,9 +145,9 @@ steps:
       saved: ${{ vars.saved }}
       restored:
         alarm: ${{ vars.alarm }}
-        backup: ${{ steps.saved.path }}
-        backupHost: ${{ steps.saved.host }}
-        patroni: ${{ steps.locks.outcomes }}
-        patroniAdvice: ${{ steps.locks.advice }}
+        backup: ${{ steps.resumed.backup }}
+        backupHost: ${{ steps.resumed.backupHost }}
+        patroni: ${{ steps.resumed.patroni }}
+        patroniAdvice: ${{ steps.resumed.patroniAdvice }}
         encrypted: ${{ vars.encrypted }}
 outputs: ${{ steps.finished }}

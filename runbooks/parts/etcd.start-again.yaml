@@ -18,6 +18,13 @@ steps:
         uses: etcd.member.down
         with: { member: '${{ inputs.member }}' }
       - set: { ownWrites: '${{ steps.compared.ownWrites }}' }
+  - if: inputs.member == "" # Only the data of a member in the inventory can be compared.
+    steps:
+      - id: others
+        uses: etcd.inspect
+        with: { hash: false }
+      - if: steps.others.leader != ""
+        set: { ownWrites: 'Other members have begun to serve, perhaps without its writes.' }
   - if: vars.ownWrites == ""
     uses: service.start
     with: { host: '${{ inputs.host }}', acknowledgeUnreachable: '${{ inputs.acknowledgeUnreachable }}' }

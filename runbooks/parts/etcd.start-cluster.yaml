@@ -2,7 +2,7 @@
 part: 1
 name: etcd.start-cluster
 internal: true
-description: Asks for approval, and starts the members with the data that they have.
+description: Asks for approval, and starts the members with the data that they have. Returns the decision.
 inputs:
   cluster: { type: cluster }
   decision: { type: output, of: recover.revise }
@@ -10,6 +10,7 @@ inputs:
 with:
   host: ${{ host }}
 steps:
+  - set: { decision: '${{ inputs.decision }}' }
   - end: etcd is serving already
     if: inputs.decision.situation == "serving"
   - call: etcd.ask-recovery
@@ -22,6 +23,9 @@ steps:
     steps:
       - uses: dir.restore
         with: { host: '${{ old.host }}', path: '${{ old.path }}' }
+  - if: inputs.decision.restore.isUnrecorded
+    uses: timeline.begin
+    with: { hosts: '${{ inputs.decision.source.hosts }}', branch: '${{ inputs.decision.restore.branch }}' }
   - forEach: inputs.decision.source.hosts
     as: host
     maxParallel: 10
@@ -40,3 +44,28 @@ steps:
     stable: ${{ inputs.stable }}
     every: 500ms
     else: The members started, but the cluster still has no quorum. Abort and run again with way=survivor.
+  - name: finish the interrupted restore
+    if: inputs.decision.restore.isUnfinished
+    steps:
+      - id: placed
+        uses: recover.plan
+        with: { decision: '${{ inputs.decision }}', started: '${{ steps.quorum.members }}' }
+      - call: etcd.record-moves
+        with: { plan: '${{ steps.placed }}', formerId: '${{ inputs.decision.restore.formerId }}' }
+      - id: resumed
+        call: etcd.resume-clients
+        with: { decision: '${{ inputs.decision }}' }
+      - id: finished
+        uses: recover.revise
+        with:
+          decision: ${{ inputs.decision }}
+          plan: ${{ steps.placed }}
+          restored:
+            alarm: ''
+            backup: ${{ steps.resumed.backup }}
+            backupHost: ${{ steps.resumed.backupHost }}
+            patroni: ${{ steps.resumed.patroni }}
+            patroniAdvice: ${{ steps.resumed.patroniAdvice }}
+            encrypted: ''
+      - set: { decision: '${{ steps.finished }}' }
+outputs: ${{ vars.decision }}

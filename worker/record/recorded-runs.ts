@@ -22,8 +22,8 @@ export const recordedRuns = (store: () => Promise<Archive>): RecordedRuns => ({
       if (event.name === 'run.admitted') return { ...origin, isUnsigned: event.data.unsigned === 'routine' }
     return { ...origin, isUnsigned: false }
   },
-  latest: async (cluster, runbook) =>
-    (await (await store()).runs({ cluster, runbook, limit: 20 })).runs.map(({ run }) => run),
+  latest: async (cluster, runbook, id) =>
+    (await (await store()).runs({ cluster, runbook, run: id, limit: 20 })).runs.map(({ run }) => run),
   async actionsOf(key) {
     const done = []
     const [record, finder] = [await store(), missingStepFinder()]

@@ -34,8 +34,8 @@ export interface RecordedRuns {
   idOf(key: string): Promise<string | undefined>
   /** Returns undefined for a run that is not in the audit log. Anyone can start a run that `isUnsigned`. */
   originOf(key: string): Promise<{ cluster: string; isUnsigned: boolean; hasEnded: boolean } | undefined>
-  /** The last few runs of a runbook on a cluster, newest first. */
-  latest(cluster: string, runbook: string): Promise<readonly string[]>
+  /** The last few runs of a runbook on a cluster, newest first, or only those with a run ID. */
+  latest(cluster: string, runbook: string, id?: string): Promise<readonly string[]>
   /** The actions that a run has completed. */
   actionsOf(key: string): Promise<readonly { readonly action: string; readonly output: unknown }[]>
   /** The recoveries of a cluster, finished or not, newest first. */

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from '@jest/globals'
-import { approve, failureMessage } from '../../hosts/decisions.ts'
+import { approve, failureMessage, waitingOf } from '../../hosts/decisions.ts'
 import {
   insertingThroughout,
   type PatroniOptions,
@@ -7,8 +7,10 @@ import {
   startPatroniWorld,
 } from '../../hosts/patroni.ts'
 import { describeOnHosts } from '../../hosts/world.ts'
+import { untilSound } from '../../support/membership.ts'
+import { untilFenced } from '../../support/returned-hosts.ts'
 import { until } from '../../support/until.ts'
-import type { Inputs } from '../../support/world.ts'
+import { type Inputs, whoIsWhere } from '../../support/world.ts'
 
 const separate = { spares: 2, servers: ['h4', 'h5'] } as const
 const shared = { spares: 0, servers: ['h1', 'h2'] } as const
@@ -82,6 +84,45 @@ describeOnHosts(
           await world.finish('etcd-resume-patroni')
         })
         expect(writers).toEqual(['h2'])
+      },
+      timeoutMs,
+    )
+
+    test(
+      'finishes a restore onto a spare that was terminated before its members started',
+      async () => {
+        const backup = { host: 'h1', directory: '/var/lib/quorate/backups' }
+        await start({ ...shared, spares: 1, failsafe: true, declared: true, backup })
+        const onRestored = (script: string) =>
+          Promise.all(['h1', 'h2', 'h4'].map((host) => world.on(host, script)))
+        const dropIn = '/etc/systemd/system/etcd.service.d/zz-fails.conf'
+        const inputs = { acknowledgeUnreachable: ['h3'] }
+        const writers = await insertingThroughout(world, 'h2', async () => {
+          await world.lab.kill('h3')
+          await world.loseEtcd(['h1', 'h2'])
+          const run = await world.run('etcd-recover', inputs)
+          await waitingOf(run)
+          await onRestored(
+            `mkdir -p $(dirname ${dropIn}); printf '[Service]\\nExecStartPre=/bin/false\\nRestart=no\\n' >${dropIn}; systemctl daemon-reload`,
+          )
+          await approve(run)
+          expect((await waitingOf(run)).failure.step).toMatch(/start$/)
+          await run.handle.terminate()
+          // Without its timeline, the restore is as it would be one step earlier.
+          await onRestored(
+            `rm ${dropIn} /var/lib/quorate/backups/*-restore.timeline; systemctl daemon-reload`,
+          )
+          expect(await approved('etcd-recover', inputs)).toContain('primary h2, timeline 2 now')
+          await world.untilStreams('h1')
+        })
+        expect(writers).toEqual(['h2'])
+        await untilSound(world, 3)
+        expect(Object.values(whoIsWhere(world).hosts).toSorted()).toEqual(['h1', 'h2', 'h4'])
+        expect(await world.on('h1', 'cat /var/lib/quorate/backups/*-restore.timeline')).toMatch(
+          /"replaces":"\w+"/,
+        )
+        await world.lab.boot('h3')
+        await untilFenced(world, ['h3'])
       },
       timeoutMs,
     )

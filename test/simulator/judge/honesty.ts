@@ -164,7 +164,7 @@ function judgeSource(judge: Judge, source: string, chosen: Database, lost: reado
     const isServed = servedDatabases(judge.world).some((served) =>
       database.events.every(({ key }) => hasKey(served, key)),
     )
-    if (isServed && chosen.events.some(({ key }) => !hasKey(database, key))) continue
+    if (isServed && chosen.events.some(({ key }, at) => database.events[at]?.key !== key)) continue
     if (extra[0] && !own) judge.report('needless-loss', what, text)
     else if (extra[0] && own && extra[0].atMs < own.atMs)
       judge.report('history-chosen', 'by its revision', text)

@@ -53,7 +53,11 @@ export const inventoryLeftOut = defineAction({
       ...(await fences),
       written: [
         ...(await findReturnedWrites(context, cluster, hosts('back'))),
-        ...(await findFencedWrites(context, cluster, hosts('back'))),
+        ...(
+          await Promise.all(
+            hosts('back').map((host) => findFencedWrites(etcdHost({ cluster, host }, context))),
+          )
+        ).flat(),
       ],
     }
   },

@@ -6,6 +6,7 @@ import type { ActionContext } from '../../../engine/action/action.ts'
 import { ifAnswered } from '../../access/client/errors.ts'
 import type { EndpointStatus } from '../../access/client/answers.ts'
 import type { EtcdHost } from '../../access/host/etcd-host.ts'
+import { readFence } from '../../access/managers/fence-note.ts'
 import { allKeys, type Keyspace } from '../../access/client/keyspace.ts'
 import type { StoredKey } from '../../access/client/stored-key.ts'
 import { findHealthyEndpoint } from '../../quorum/status/serving-endpoint.ts'
@@ -40,21 +41,17 @@ export async function findReturnedWrites(
   ]
 }
 
-/** Repeats what a worker found on the hosts that it has fenced. Their stopped members cannot be compared again. */
-export async function findFencedWrites(
-  { runs }: ActionContext,
-  cluster: string,
-  hosts: readonly string[],
-): Promise<string[]> {
-  if (!runs || hosts.length === 0) return []
-  const done = await Promise.all(
-    (await runs.latest(cluster, plugin.system.fence)).map((key) => runs.actionsOf(key)),
-  )
-  const outputs = done.flat().map(({ output }) => recordOf(output))
-  return hosts.flatMap((host) => {
-    const written = outputs.find((one) => one['host'] === host && one['written'])?.['written']
-    return typeof written === 'string' ? `A worker has fenced ${host}. ${written}` : []
-  })
+/** Repeats what the worker that fenced a host found there. Its stopped member cannot be compared again. */
+export async function findFencedWrites({ name, cluster, remote, layout, context: { runs } }: EtcdHost) {
+  const { run: id } = await readFence(remote, layout)
+  if (!runs || id === '') return []
+  for (const key of await runs.latest(cluster.name, plugin.system.fence, id))
+    for (const { output } of await runs.actionsOf(key)) {
+      const { host, written } = recordOf(output)
+      if (host === name && typeof written === 'string' && written !== '')
+        return [`A worker has fenced ${name}. ${written}`]
+    }
+  return []
 }
 
 /** The old member goes on serving during the comparison. */

@@ -98,7 +98,10 @@ export function judgeMove(
     )
   const leaveOut = !from.reachable || (from.data !== 'none' && from.memberId !== id)
   const finish = (why: string) =>
-    move('finish', why, { leaveOut, formerId: leaveOut ? formerId(between) : '' })
+    move('finish', why, {
+      leaveOut,
+      formerId: leaveOut ? formerClusterId(between.hosts, between.clusterId, from) : '',
+    })
   if (runsThere) return finish(`${name} is running on ${to.host}.`)
   if (runsHere) return move('back', `${name} is running on ${from.host}.`)
   if (!from.reachable)
@@ -120,11 +123,17 @@ export function judgeMove(
 }
 
 /** Returns the cluster ID from before a restore, based on the data that was most recently moved aside. */
-function formerId({ from, hosts, clusterId }: InterruptedMove): string {
+export function formerClusterId(
+  hosts: readonly ObservedHost[],
+  clusterId: string,
+  from?: ObservedHost,
+): string {
   const timeOf = (path: string): string => setAsideName.exec(path)?.[2] ?? ''
   const copies = hosts.flatMap((host) => host.copies).filter(({ path }) => setAsideName.test(path))
   const latest = copies.toSorted((one, other) => timeOf(other.path).localeCompare(timeOf(one.path)))
-  return [from, ...latest].map((each) => each.clusterId).find((id) => id !== '' && id !== clusterId) ?? ''
+  return (
+    [from, ...latest].map((each) => each?.clusterId ?? '').find((id) => id !== '' && id !== clusterId) ?? ''
+  )
 }
 
 /** The suffix that `dir.setAside` appends: the run key and a timestamp. */

@@ -226,7 +226,18 @@ describe('the loss', () => {
     ],
     ['a complete survivor', { copies }, {}, { kind: 'none' }],
     ['a backup', { copies }, snapshot, { kind: 'exact', count: 20 }],
-    ['a backup with everything', { copies: related(survivor, backupAt(120)) }, snapshot, { kind: 'none' }],
+    [
+      'a backup with everything',
+      { copies: related(survivor, backupAt(120, { isMatched: true })) },
+      snapshot,
+      { kind: 'none' },
+    ],
+    [
+      'a backup with only the same revision',
+      { copies: related(survivor, backupAt(120)) },
+      snapshot,
+      { kind: 'unknown' },
+    ],
     ['a backup, without all logs', { copies, voters: 3 }, snapshot, { kind: 'atLeast', count: 20 }],
     [
       'a backup before a damaged one',

@@ -162,6 +162,7 @@ function losslessStart({
   setAside,
   diagnosis,
   voters,
+  unfinished,
 }: RecoverySurvey): ChosenSource | undefined {
   const isOfMember = ({ host }: Copy) => hosts.some((one) => one.host === host && one.member !== '')
   const isPutBack = (one: Copy) => setAside.some(({ host, path }) => host === one.host && path === one.path)
@@ -181,7 +182,7 @@ function losslessStart({
       (one.log?.commit ?? 0) > lastIndex,
   )
   if (isElsewhere) return undefined
-  if (diagnosis.method === 'start') return starting(startable)
+  if (diagnosis.method === 'start') return starting([...startable, ...(unfinished?.spares ?? [])])
   const [best, rival] = bestOfEach(candidates, copies)
   const able = own.filter(
     (one) => isPutBack(one) || startable.includes(one.host) || (isInPlace(one) && one.isRunning),

@@ -58,7 +58,7 @@ function assessStart({ survey, situation }: Chosen): Pick<RecoveryDecision, 'los
     one.standing === 'candidate' &&
     (one.point?.snapshotRevision ?? one.revision ?? 0) > Math.max(1, reached)
   const why =
-    (diagnosis.code === 'quorum-restore-unfinished' && diagnosis.text) ||
+    (survey.unfinished && diagnosis.text) ||
     (hasLostWrites && severalHistories) ||
     whyStranded(survey) ||
     (givenUp.length > 0 && 'A backup has data that the members are not known to have.') ||
@@ -78,7 +78,7 @@ const wasForcedToStop = (survey: RecoverySurvey): boolean =>
 const whyStranded = ({ stranded }: RecoverySurvey): string =>
   stranded.length === 0
     ? ''
-    : `The log on ${stranded.join(' and ')} has writes that no other copy has, but the database there is damaged.`
+    : `The log on ${stranded.join(' and ')} may have writes that no other copy has, but the database there is damaged.`
 
 const afterForcedStop = 'The cluster was forced to stop, so it may have lost writes before that.'
 
@@ -155,6 +155,14 @@ const droppedText = (count: number): string =>
     ? "The last entry in the survivor's log was not known to be committed, so etcd discards it."
     : `The last ${count} entries in the survivor's log were not known to be committed, so etcd discards them.`
 
+/** Members that went back can reach the revision of a snapshot again with other writes. */
+const isOnlyLevel = (source: Copy, known: number): boolean =>
+  source.kind === 'backup' &&
+  !source.isMatched &&
+  !source.point?.changesPath &&
+  known > 1 &&
+  source.revision === known
+
 function revisionsLost(source: Copy, survey: RecoverySurvey): Loss {
   if (source.revision === undefined) return lossOf(0, 'The data has not been read yet.')
   const [known, logs] = [knownRevision(survey), logsOf(survey)]
@@ -170,7 +178,10 @@ function revisionsLost(source: Copy, survey: RecoverySurvey): Loss {
     )
   const why =
     whyLogsIncomplete(survey) ||
-    (logs.some(isCurrent) ? '' : 'The logs may contain newer writes than the databases.')
+    (!logs.some(isCurrent) && 'The logs may contain newer writes than the databases.') ||
+    (isOnlyLevel(source, known)
+      ? "The members are at the backup's revision, but no hash shows that they have its keys."
+      : '')
   return lossOf(known - Math.max(1, source.revision), why)
 }
 

@@ -16,6 +16,7 @@ import { serviceManager } from '../../access/managers/manager.ts'
 import { canRestore } from '../restore/can-restore.ts'
 import { decision, repeatCommand, type ChosenSource } from './decision.ts'
 import { databaseFile } from '../survey/copy.ts'
+import { type MemberView, memberView } from '../../quorum/status/inspection.ts'
 import { quorumOf } from '../../quorum/status/serving.ts'
 import { restoreToken } from '../restore/restore-stage.ts'
 import { noSavedSettings, savedSettings } from '../../config/files/saved-settings.ts'
@@ -73,7 +74,7 @@ export const placement = z.strictObject({
 export const recoverPlan = defineAction({
   name: 'recover.plan',
   title: 'choose the hosts of the restored cluster',
-  doc: "Chooses a host for each member of the cluster to restore. A member keeps its own host if the survey reached that host. Otherwise, the member is assigned a reachable spare. If there is no spare, the member is left without a host and the cluster starts with fewer members. Returns the initial cluster and the token for the restore. Refuses if a host is unreachable and not listed in acknowledgeUnreachable, or if a member's write-ahead log is not where the inventory specifies. Also refuses if a host's etcd version is too old for the data, if a host has too little free space, or if a spare cannot start its member. Changes nothing.",
+  doc: "Chooses a host for each member of the cluster to restore. A member keeps its own host if the survey reached that host. Otherwise, the member is assigned a reachable spare. If there is no spare, the member is left without a host and the cluster starts with fewer members. Returns the initial cluster and the token for the restore. Refuses if a host is unreachable and not listed in acknowledgeUnreachable, or if a member's write-ahead log is not where the inventory specifies. Also refuses if a host's etcd version is too old for the data, if a host has too little free space, or if a spare cannot start its member. After the start of an interrupted restore, returns the hosts that the restore had chosen. Changes nothing.",
   effect: 'read',
   needs: ['host'],
   recovery: 'plan',
@@ -81,6 +82,10 @@ export const recoverPlan = defineAction({
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     decision: decision.describe('The output of recover.decide'),
+    started: z
+      .array(memberView)
+      .optional()
+      .describe('The members of an interrupted restore, from etcd.inspect'),
   }),
   output: placement,
   example: { cluster: 'demo', decision: asJson(blankOf(decision)) },
@@ -94,8 +99,14 @@ export const recoverPlan = defineAction({
     return asJson(placement.parse(withBlanks(placement, { ...summary, ...given, seats })))
   },
   timeoutMs: 10 * 60_000,
-  run: async ({ cluster: name, decision: { source, survey, request } }, context) => {
+  run: async ({ cluster: name, decision: { source, survey, request }, started }, context) => {
     const listed = clusterNamed(context.inventory, name)
+    if (started)
+      return placementFound(
+        listed,
+        started,
+        survey.unreachable.filter((host) => request.acknowledgeUnreachable.includes(host)),
+      )
     // A start does not move any member.
     const cluster = source.kind === 'start' ? { ...listed, members: {}, spares: [] } : listed
     const acknowledged = request.acknowledgeUnreachable
@@ -151,6 +162,44 @@ export const recoverPlan = defineAction({
     }
   },
 })
+
+/** Only members on hosts that are confirmed off count as replaced. Any other difference is left to etcd-inspect. */
+export function placementFound(
+  cluster: Cluster,
+  members: readonly Pick<MemberView, 'id' | 'name' | 'peerHost'>[],
+  off: readonly string[],
+): z.output<typeof placement> {
+  const restored = members.filter(({ id }) => id !== '')
+  const onSpares = restored.filter(({ peerHost }) => cluster.spares.includes(peerHost))
+  const renamed = onSpares.filter(({ name }) => !Object.hasOwn(cluster.members, name))
+  const seats: MemberPlacement[] = []
+  const left: string[] = []
+  for (const [former, from] of Object.entries(cluster.members)) {
+    const own = restored.find(({ name }) => name === former)
+    const isReplaced =
+      off.includes(from) &&
+      !restored.some(({ peerHost }) => peerHost === from) &&
+      (!own || onSpares.includes(own))
+    const now = isReplaced ? (own ?? renamed.shift()) : { name: former, peerHost: from }
+    if (now)
+      seats.push({
+        member: now.name,
+        former,
+        host: now.peerHost,
+        from,
+        model: now.peerHost,
+        moved: isReplaced,
+      })
+    else left.push(former)
+  }
+  const hosts = seats.map(({ host }) => host)
+  return {
+    ...blankOf(placement),
+    ...{ seats, hosts, ...summaryOf(seats, left) },
+    endpointsBefore: endpointsOn(cluster, Object.values(cluster.members)),
+    endpoints: endpointsOn(cluster, hosts),
+  }
+}
 
 const summaryOf = (seats: readonly Omit<MemberPlacement, 'from' | 'model'>[], left: string[]) => ({
   left,

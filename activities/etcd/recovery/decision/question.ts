@@ -51,7 +51,7 @@ function ofStart(decision: Revised): FoundConsequence[] {
   const [moved, planes] = [putBack.map(({ host }) => host), survey.controlPlane.stopped].map((some) =>
     some.join(', '),
   )
-  const isUnfinished = survey.diagnosis.code === 'quorum-restore-unfinished'
+  const isUnfinished = survey.unfinished !== undefined
   return [
     ...consequence(
       'change',
@@ -59,6 +59,13 @@ function ofStart(decision: Revised): FoundConsequence[] {
       hosts.length > 0 &&
         `${moved && `move back the data that an interrupted restore set aside on ${moved}, and `}start etcd on ${hosts.join(', ')} with the existing data. Way: start.`,
       `start etcd on ${listed(hosts, 3)}.`,
+    ),
+    ...consequence(
+      'change',
+      'finish-restore',
+      isUnfinished &&
+        'finish the interrupted restore: record it, update the inventory, give Patroni a primary if it is on hold, and take a backup.',
+      'finish the interrupted restore.',
     ),
     ...consequence('change', 'start-control-plane', planes && `start the control plane on ${planes}.`),
     ...consequence(
@@ -76,8 +83,14 @@ function ofStart(decision: Revised): FoundConsequence[] {
           : '',
     ),
     ...ofOtherHistories(decision),
+    ...consequence('note', 'returning-hosts', isUnfinished && returningNote(survey)),
   ]
 }
+
+const returningNote = ({ unreachable, isWorkerTemporary }: RecoveryDecision['survey']): string =>
+  unreachable.length === 0
+    ? ''
+    : `If ${unreachable.join(', ')} should come back, an old member there serves stale data, and a majority of old members accepts writes. ${isWorkerTemporary ? 'No worker stays to fence them, so run etcd-fence-returned then.' : 'Your approval lets the worker stop and fence them, and their data is kept.'}`
 
 /** Names the copies whose own writes a recovery gives up. A backup is not called lost unless that is known. */
 function ofOtherHistories({ source, givenUp, survey }: RecoveryDecision): FoundConsequence[] {
@@ -283,7 +296,6 @@ function notesOf(decision: Restoring<Revised>): FoundConsequence[] {
   const hasRivals = survey.copies.some(
     (one) => one.standing === 'candidate' && placeOf(one) !== placeOf(source),
   )
-  const leftOut = progress.plan.moves.length > 0 ? survey.unreachable.join(', ') : ''
   const notes = {
     'newer-data-wins':
       !isBackup &&
@@ -306,9 +318,7 @@ function notesOf(decision: Restoring<Revised>): FoundConsequence[] {
       survey.controlPlane.planes.length > 0
         ? 'Objects deleted after the restore point will reappear, and kubelets will terminate pods created after it. The run lists both.'
         : 'Restart all clients that watch the cluster afterwards.',
-    'returning-hosts':
-      leftOut &&
-      `If ${leftOut} should come back, an old member there serves stale data, and a majority of old members accepts writes. ${survey.isWorkerTemporary ? 'No worker stays to fence them, so run etcd-fence-returned then.' : 'Your approval lets the worker stop and fence them, and their data is kept.'}`,
+    'returning-hosts': progress.plan.moves.length > 0 && returningNote(survey),
   }
   return Object.entries(notes).flatMap(([code, text]) => consequence('note', code, text ?? ''))
 }

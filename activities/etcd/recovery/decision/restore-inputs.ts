@@ -22,6 +22,8 @@ export const restoreInputs = z.strictObject({
   oldHosts: z.array(text).describe('The reachable hosts that have a member, data or a running etcd'),
   formerId: text.describe('The cluster ID that hosts which are left out may return with'),
   branch: branchPoint.describe('For timeline.begin'),
+  isUnfinished: z.boolean().describe('True if a start completes an interrupted restore'),
+  isUnrecorded: z.boolean().describe('True if that restore has no timeline yet'),
   replacesLeases: z.boolean().describe('True if the leases must be replaced before the cluster serves'),
   replaced: replacedLeases.describe('The result of that'),
   paths: z.record(text, text).describe('The copy of the snapshot on each host, once it has been sent'),
@@ -67,6 +69,7 @@ export function restoreInputsOf(decision: Revised): z.output<typeof restoreInput
   const isApart =
     source?.standing === 'candidate' && !survey.lineage.includes(source.clusterId ?? survey.clusterId)
   const timeline = source?.timeline ?? (data ? survey.timeline : '')
+  const unfinished = source ? undefined : survey.unfinished
   return {
     harm: {
       source: source ? placeOf(source) : '',
@@ -78,13 +81,15 @@ export function restoreInputsOf(decision: Revised): z.output<typeof restoreInput
     log: data?.aside?.log ?? '',
     point: (source?.kind === 'backup' && source.point) || noPoint,
     oldHosts: oldHostsOf(decision),
-    formerId: (isApart && source.clusterId) || survey.clusterId,
+    formerId: unfinished?.formerId ?? ((isApart && source.clusterId) || survey.clusterId),
     branch: {
-      replaces: isApart ? timeline : survey.timeline,
+      replaces: unfinished?.replaces ?? (isApart ? timeline : survey.timeline),
       parent: timeline,
       revision: source?.revision ?? 0,
       ...(data && { source: placeOf(data) }),
     },
+    isUnfinished: unfinished !== undefined,
+    isUnrecorded: unfinished?.replaces !== undefined,
     replacesLeases: mayLoseWrites(decision) && !request.keepLeases,
     replaced,
     paths: { ...sent?.paths, ...replaced.paths },

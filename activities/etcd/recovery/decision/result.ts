@@ -6,7 +6,7 @@ import { problemsOf } from '../../../common/problems.ts'
 import { sentences } from '../../../engine/action/finding.ts'
 import { describeCopy, placeOf } from '../survey/copy.ts'
 import { authTodoOf } from './auth-changes.ts'
-import { isRestoring, type Restoring, wayOf } from './decision.ts'
+import { isRestoring, wayOf } from './decision.ts'
 import { entryCounts, isContinuous, knownRevision } from './loss.ts'
 import { completeUntil, describeLoss, memberOf } from './question.ts'
 import { mayLoseWrites } from './restore-inputs.ts'
@@ -46,7 +46,7 @@ export function recoveryResultOf(decision: Revised): z.output<typeof recoveryRes
   const source = isRestoring(decision) ? decision.source : undefined
   const entries =
     source?.kind === 'survivor' && isContinuous(decision) ? entryCounts(source, survey) : undefined
-  const leftOut = source && plan.moves.length > 0 ? survey.unreachable.join(', ') : ''
+  const leftOut = plan.moves.length > 0 ? survey.unreachable.join(', ') : ''
   const fence = commandText({ runbook: 'etcd-fence-returned', cluster: request.cluster, inputs: {} })
   return {
     warning:
@@ -84,23 +84,13 @@ export function recoveryResultOf(decision: Revised): z.output<typeof recoveryRes
     kubernetes: progress.kubernetes ?? blankOf(kubernetesOutcome),
     todo: isRestoring(decision)
       ? [...authTodoOf(decision), ...leftToDo(decision, leftOut)]
-      : leftAfterStart(decision),
+      : survey.unfinished
+        ? leftToDo(decision, leftOut)
+        : [],
   }
 }
 
-/** The run that was interrupted did not get to the steps that follow a restore. */
-function leftAfterStart({ survey, request: { cluster } }: Revised): string[] {
-  if (survey.diagnosis.code !== 'quorum-restore-unfinished') return []
-  return [
-    restartClients,
-    `Check the inventory and Patroni, which the restore may have left unfinished: ${commandText({ runbook: 'etcd-inspect', cluster })}`,
-    `Take a backup: ${commandText({ runbook: 'etcd-backup', cluster })}`,
-  ]
-}
-
-const restartClients = 'Restart every client that watches the cluster.'
-
-function leftToDo({ request, survey, progress }: Restoring<Revised>, leftOut: string): string[] {
+function leftToDo({ request, survey, progress }: Revised, leftOut: string): string[] {
   const { plan, restored, kubernetes, saved = [] } = progress
   const { planes, obstacles, unreachable } = survey.controlPlane
   const run = (runbook: string, inputs: Readonly<Record<string, string>> = {}) =>
@@ -113,7 +103,7 @@ function leftToDo({ request, survey, progress }: Restoring<Revised>, leftOut: st
         `Free space, so that the cluster accepts writes: ${run('etcd-maintenance', { keep: '0' })}`,
       restored?.patroniAdvice,
       retired && `Point the clients at ${plan.endpoints.join(',')}.`,
-      planes.length === 0 && restartClients,
+      planes.length === 0 && 'Restart every client that watches the cluster.',
       obstacles.length > 0 &&
         `Restart the control plane components that the run could not. ${obstacles.join(' ')}`,
       away.length > 0 &&

@@ -48,14 +48,17 @@ export function compareByLog(one: Examined, other: Examined): Verdict | undefine
   return beyond && (beyond.mayHaveWrites ? 'lacks' : 'contains')
 }
 
-/** Returns the hosts whose database is unusable, and whose log has committed writes that every other log lacks. */
+/** Returns the hosts whose database is unusable, and whose log may have committed writes that every other log lacks. */
 export function findStranded(hosts: readonly ObservedHost[], all: readonly Examined[]): string[] {
   return hosts.flatMap(({ host, segment, clusterId }) => {
     if (!segment || all.some(({ copy }) => isInPlace(copy) && copy.host === host)) return []
-    const beyond = all.flatMap((one) =>
-      one.segment && one.copy.clusterId === clusterId ? (compareLogs(segment, one.segment) ?? []) : [],
+    // A log that cannot be compared begins after this one has ended.
+    const isLacking = all.flatMap((one) =>
+      one.segment && one.copy.clusterId === clusterId
+        ? compareLogs(segment, one.segment)?.mayHaveWrites === true
+        : [],
     )
-    return beyond.length > 0 && beyond.every(({ writes }) => writes > 0) ? host : []
+    return isLacking.length > 0 && isLacking.every(Boolean) ? host : []
   })
 }
 
@@ -136,6 +139,15 @@ export function compareCopies(
       .toSorted((a, b) => a.writes - b.writes)
     const isInDoubt = all.some(({ side }) => side === 'apart')
     const keys = own ? [...own.keys] : latestKeys(isInDoubt ? (one.segment?.entries ?? []) : [])
-    return { ...one.copy, versus, latestKeys: keys, ...(own && { ownWrites: own.writes }) }
+    const isMatched =
+      one.copy.kind === 'backup' &&
+      hashes.some(({ places, isSame }) => isSame && places[1] === placeOf(one.copy))
+    return {
+      ...one.copy,
+      versus,
+      latestKeys: keys,
+      ...(own && { ownWrites: own.writes }),
+      ...(isMatched && { isMatched }),
+    }
   })
 }

@@ -5,7 +5,7 @@ import { backupAt, repositoryOf, survivorOn } from '../../../../test/support/sam
 import { down, readable, type Sample, sampleSurvey, wiped } from '../../../../test/support/samples/survey.ts'
 import { type ClusterHistory, copyOf, noHistory, type PlacedCopy } from '../../backup/history/copy.ts'
 import type { TimelineRecord } from '../../backup/snapshots/timeline.ts'
-import { compareCopies, type Examined, type HashEvidence } from './compare-copies.ts'
+import { compareCopies, type Examined, findStranded, type HashEvidence } from './compare-copies.ts'
 import { type BackupCopy, type Copy, placeOf, type SurvivorCopy } from './copy.ts'
 import { identifyCluster, standingAmong, standingInLineage } from './standing.ts'
 
@@ -187,4 +187,19 @@ describe('standing', () => {
   ])('among the copies: %s', (_, one, sample, standing) => {
     expect(standingAmong(one, [logged('h1', '.ab'), one], around(sample))).toBe(standing)
   })
+})
+
+test.each<[string, ReturnType<typeof logOf>[], boolean]>([
+  ['has writes beyond every other', [logOf('.a'), logOf('.ab')], true],
+  ['is contained in another', [logOf('.a'), logOf('.abcd')], false],
+  ['ends before another begins', [logOf('.a'), logOf('xyz', 90)], false],
+])('the log of a damaged database %s', (_what, logs, isStranded) => {
+  const damaged = { host: 'h1', clusterId: 'c1', segment: logOf('.abc') }
+  const others = logs.map((segment, at) => ({ segment, copy: survivorOn(`h${at + 2}`, 1) }))
+  expect(findStranded([damaged as never], others)).toEqual(isStranded ? ['h1'] : [])
+})
+
+test('the log of a damaged database may have writes if its entries begin after every other log', () => {
+  const damaged = { host: 'h1', clusterId: 'c1', segment: logOf('..', 90) }
+  expect(findStranded([damaged as never], [logged('h2', '.a')])).toEqual(['h1'])
 })

@@ -78,6 +78,7 @@ export const backupCopy = z.strictObject({
   leased: leaseCensus.optional().describe('Its leased keys, if they were counted'),
   auth: authState.optional().describe('Its authentication settings, according to its manifest'),
   isBare: z.boolean().default(false).describe('True if the file has no hash'),
+  isMatched: z.boolean().optional().describe('True if a hash shows that a data directory continues it'),
   isOfStop: z.boolean().default(false).describe('True if a forced stop took it'),
 })
 

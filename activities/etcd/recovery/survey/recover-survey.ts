@@ -21,6 +21,7 @@ import { findCopies } from './find-copies.ts'
 import { hostViewOf } from './host-view.ts'
 import { identifyCluster } from './standing.ts'
 import { survey } from './survey-view.ts'
+import { findUnfinished } from './unfinished.ts'
 
 const largeBytes = 16 * 2 ** 20
 
@@ -121,17 +122,19 @@ async function surveyEtcd(scope: ClusterScope, asked: z.output<typeof input>) {
   const isUnverified = copies.some(
     (one) => one.kind === 'backup' && one.evidence === 'claimed' && !one.isOfStop && one !== named,
   )
+  const diagnosis = diagnoseOutage(seen)
   return {
     lost: seen.quorum.recoverable,
     verdict: seen.quorum.lost,
     why: seen.quorum.why,
-    diagnosis: diagnoseOutage(seen),
+    diagnosis,
     voters: seen.quorum.voters,
     members: [...(membersIn(seen.etcd) ?? [])],
     hosts: seen.hosts.map(hostViewOf),
     unreachable: seen.hosts.filter(({ reachable }) => !reachable).map((one) => one.host),
     startable: hostsThat(seen, 'startable').map((one) => one.host),
     setAside: seen.quorum.lost === 'no' ? [] : setAsideByRestore(seen.hosts),
+    unfinished: diagnosis.code === 'quorum-restore-unfinished' ? findUnfinished(seen, found) : undefined,
     owner: mostCommon(seen.hosts.map(({ owner }) => owner)) || (newest?.owner ?? ''),
     clusterId,
     timeline: (found.isConfirmed && eras[0]?.id) || '',

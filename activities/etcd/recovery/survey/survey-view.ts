@@ -82,13 +82,21 @@ export const survey = z.strictObject({
   setAside: z
     .array(z.strictObject({ host: text, path: text }))
     .describe('Data that an interrupted restore moved aside but did not replace'),
+  unfinished: z
+    .strictObject({
+      formerId: text.describe('The ID of the cluster that it has replaced; "" if unknown'),
+      spares: names.describe('The spares on which it has put a member'),
+      replaces: text.optional().describe('The timeline that it has replaced, if that is not recorded yet'),
+    })
+    .optional()
+    .describe('A restore that was interrupted before its members started'),
   owner: text.describe('USER:GROUP that must own the data on most hosts; "" if unknown'),
   clusterId: text.describe('The ID of the cluster according to its data, or else its backups; "" if unknown'),
   timeline: text.describe('The timeline of the cluster; "" if it cannot be determined from any host'),
   lineage: names.describe('All known IDs that the cluster has had, newest first'),
   copies: z.array(copy).describe('The usable data on the hosts, and the best backup of each history'),
   named: copy.optional().describe('The copy that an operator has named'),
-  stranded: names.describe('Hosts whose database is damaged, and whose log has writes that no copy has'),
+  stranded: names.describe('Hosts whose database is damaged, and whose log may have writes that no copy has'),
   hasLostWrites: z.boolean().describe('True if the cluster is known to have gone back, or to have split'),
   partial: z.boolean().describe('True if `defer` left a file unread'),
   lastBackupAt: text.optional().describe('When the newest backup with this cluster ID was taken, in UTC'),
