@@ -64,8 +64,8 @@ export const ofHosts = {
   ),
   'old-cluster-serving': message(
     'Hosts that a recovery left out have formed a quorum of the old cluster, and accept writes.',
-    ({ hosts, cluster }: { hosts: Hosts; cluster: string }) =>
-      `${cluster} is split: the old members on ${list(hosts)}, which a recovery left out, have formed a quorum and accept writes that do not reach ${cluster}.`,
+    ({ hosts, cluster, noSsh }: { hosts: Hosts; cluster: string; noSsh: Hosts }) =>
+      `${cluster} is split: the old members on ${list(hosts)}, which a recovery left out, have formed a quorum and accept writes that do not reach ${cluster}.${noSsh.length === 0 ? '' : ` SSH cannot reach ${list(noSsh)}, so stop etcd there by other means, or repair SSH.`}`,
   ),
   'host-fenced': message(
     'A host that a recovery left out is back, and a worker has fenced it.',

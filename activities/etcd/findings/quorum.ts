@@ -61,7 +61,7 @@ export const ofQuorum = {
   'quorum-restore-unfinished': lost<{ hosts: Hosts; formerData: Hosts }>(
     'The stopped members have restored data that has never been served.',
     ({ hosts, formerData }) =>
-      `The data on ${list(hosts)} comes from a restore that did not finish. Starting etcd completes the restore and LOSES ALL WRITES MADE AFTER THE SNAPSHOT. The previous data is in ${formerData.join('; ')}. To keep that instead, move the data directory aside on each host, move the previous one into its place, and run etcd-recover again.`,
+      `The data on ${list(hosts)} comes from a restore that did not finish. Starting etcd completes the restore and LOSES ALL WRITES MADE AFTER THE SNAPSHOT.${formerData.length === 0 ? '' : ` The previous data is in ${formerData.join('; ')}. To keep that instead, move the data directory aside on each host, move the previous one into its place, and run etcd-recover again.`}`,
   ),
   'quorum-needs-repair': lost<{ host: string; cause: string; detail: string }>(
     'Enough members have their data. However, a host or configuration problem prevents a member from starting or from reaching its peers.',

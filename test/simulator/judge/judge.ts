@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { hasKey } from '../world/data.ts'
 import { serves, servingLeaders } from '../world/raft.ts'
-import { type Process, processesOf, type World } from '../world/world.ts'
+import { answersSsh, type Process, processesOf, type World } from '../world/world.ts'
 import {
   canBeCompared,
   copiesIn,
@@ -189,7 +189,10 @@ export class Judge {
     const second = twice.find((id) => !this.#twice.includes(id) && !(isBoot && this.#cloned.has(id)))
     if (cause && second) this.report('runs-twice', cause, `Member ${second} runs twice.`)
     const hosts = this.world.hosts.filter(({ process }) => process?.leader).map(({ name }) => name)
-    const isAnnounced = isBoot && (this.#isTampered || hosts.some((host) => this.confirmedOff.has(host)))
+    const isHidden = ({ host }: Process) => this.confirmedOff.has(host.name) && !answersSsh(host)
+    const isAnnounced =
+      leaders.some(isHidden) ||
+      (isBoot && (this.#isTampered || hosts.some((host) => this.confirmedOff.has(host))))
     if (cause && leaders.length > Math.max(1, this.#clusters) && !isAnnounced)
       this.report(
         'split',

@@ -109,6 +109,16 @@ function stopClone(session: Session, text: string): boolean {
   return onHosts(session, 'stops etcd', hosts, stopService)
 }
 
+/** Stops a member that the advice names, if it is not of the only cluster that serves. */
+function stopForeign(session: Session, text: string): boolean {
+  const [, name] = /^(h\d) is running a member of a different cluster/.exec(text) ?? []
+  const [leader, rival] = servingLeaders(session.world)
+  const hosts = processesOf(session.world).flatMap(({ host, data }) =>
+    host.name === name && leader && !rival && data.clusterId !== leader.data.clusterId ? host : [],
+  )
+  return onHosts(session, 'stops etcd', hosts, stopService)
+}
+
 /** Moves data aside that the advice names, if it is not that of the member which the cluster expects on its host. */
 function moveStrayAside(session: Session, text: string, named: readonly Host[]): boolean {
   const [leader] = leadersOf(session.world)
@@ -232,6 +242,7 @@ export async function doManualWork(
       (correctInventory(session) || listMembers(session))) ||
     correctPeerUrl(session, next.text) ||
     stopClone(session, next.text) ||
+    stopForeign(session, next.text) ||
     moveStrayAside(session, next.text, on) ||
     configure(session, next.text, on) ||
     recordFormerId(session, next.text) ||

@@ -10,7 +10,7 @@ import { judgeClosed, judgeMembers } from './members.ts'
 import { judgePeering } from './peers.ts'
 import { judgeSpace } from './quota.ts'
 import { judgeOutage, judgeSplit } from './recovery.ts'
-import { hasEnded } from './standing.ts'
+import { hasEnded, isUnmounted } from './standing.ts'
 import { judgeSize, judgeVersions } from './versions.ts'
 import { type Finding, manualRemedy } from '../../../engine/action/finding.ts'
 import { judgePatroni } from './patroni.ts'
@@ -44,16 +44,19 @@ export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine'])
 
 function withQuorum(seen: Observation): readonly RuleFinding[] {
   const nextStart = seen.hosts.flatMap(nextStartFindings)
-  const hasScript = ({ remedies }: RuleFinding): boolean => remedies.some((remedy) => 'script' in remedy)
+  const unmounted = seen.hosts.filter(isUnmounted).map(({ host }) => host)
+  // A member that runs without its disk may serve other data, so no other member must be given up before that is fixed.
+  const comesFirst = ({ remedies, evidence }: RuleFinding): boolean =>
+    remedies.some((remedy) => 'script' in remedy) || unmounted.some((host) => host === evidence['host'])
   const { stopped: hosts } = seen.controlPlane
   const restart = run('etcd-recover')
   return [
     ...judgeDisks(seen),
-    ...nextStart.filter(hasScript),
+    ...nextStart.filter(comesFirst),
     ...judgeClosed(seen),
     ...judgeMembers(seen),
     ...(hosts.length > 0 ? [found('control-plane-stopped', { hosts }, restart)] : []),
-    ...nextStart.filter((one) => !hasScript(one)),
+    ...nextStart.filter((one) => !comesFirst(one)),
     ...judgeHosts(seen),
     ...judgeSpace(seen),
     ...judgePatroni(seen),

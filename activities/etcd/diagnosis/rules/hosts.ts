@@ -2,7 +2,7 @@ import { etcd as plugin } from '../../../../dsl/etcd/plugin.ts'
 import { areClocksApart } from '../../access/host/target-host.ts'
 import { type RuleFinding, found, upkeep } from '../../findings/explain.ts'
 import { expiry } from '../../findings/hosts.ts'
-import { run } from '../../findings/remedies.ts'
+import { afterRepair, run } from '../../findings/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgeClientUse, renewCertificates } from './peers.ts'
 import { isFull, leastBytes, obstacleOf, segmentBytes, reachOf } from './standing.ts'
@@ -30,8 +30,11 @@ export const hostsOfOldQuorum = ({ hosts, etcd }: Pick<Observation, 'hosts' | 'e
 
 export function judgeOldQuorum(seen: Observation): readonly RuleFinding[] {
   const hosts = hostsOfOldQuorum(seen)
-  const evidence = { cluster: seen.cluster, hosts }
-  return hosts.length === 0 ? [] : [found('old-cluster-serving', evidence, run('etcd-fence-returned'))]
+  if (hosts.length === 0) return []
+  const noSsh = hosts.filter((name) => seen.hosts.some(({ host, reachable }) => host === name && !reachable))
+  const fence = run('etcd-fence-returned')
+  const evidence = { cluster: seen.cluster, hosts, noSsh }
+  return [found('old-cluster-serving', evidence, noSsh.length < hosts.length ? fence : afterRepair(fence))]
 }
 
 function judgeReach(all: Observation, seen: ObservedHost): RuleFinding | undefined {

@@ -143,10 +143,15 @@ function judgeStart(seen: Observation, lost: Lost): OutageVerdict {
     return none(found('quorum-members-disconnected', evidence, ...renewal(...running)))
   }
   // A restored WAL has term 1 until the first election (`saveWALAndSnap` in etcdutl/snapshot/v3_snapshot.go).
-  const restored = stopped.filter(({ walEnd, copies }) => walEnd?.term === 1 && copies.length > 0)
-  const formerData = restored.map(
-    ({ host, copies }) =>
-      `${copies.toSorted((a, b) => (setAsideMs(a.path) ?? 0) - (setAsideMs(b.path) ?? 0)).at(-1)?.path} on ${host}`,
+  const restored = stopped.filter(
+    ({ walEnd, copies, database }) =>
+      walEnd?.term === 1 && (copies.length > 0 || (database?.revision ?? 0) > 1),
+  )
+  const formerData = restored.flatMap(({ host, copies }) =>
+    copies
+      .toSorted((a, b) => (setAsideMs(a.path) ?? 0) - (setAsideMs(b.path) ?? 0))
+      .slice(-1)
+      .map(({ path }) => `${path} on ${host}`),
   )
   const finding =
     restored.length === 0

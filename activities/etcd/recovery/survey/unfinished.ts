@@ -1,4 +1,5 @@
-import type { Backups } from '../../backup/snapshots/store.ts'
+import type { Repository } from '../../backup/snapshots/repository.ts'
+import { clusterIdOf } from '../../backup/snapshots/timeline.ts'
 import { lineageIn } from '../../backup/history/expected.ts'
 import { formerClusterId } from '../../diagnosis/observe/moves.ts'
 import type { Observation } from '../../diagnosis/observe/observation.ts'
@@ -9,11 +10,16 @@ import type { RecoverySurvey } from './survey-view.ts'
 /** Returns what an interrupted restore still needs, given that the members' hosts have its data. */
 export function findUnfinished(
   { hosts }: Pick<Observation, 'hosts'>,
-  found: Pick<Backups, 'timelines'>,
+  found: Pick<Repository, 'timelines' | 'lineage' | 'isConfirmed'>,
 ): NonNullable<RecoverySurvey['unfinished']> {
   const clusterId = clusterOfMembers(hosts)
   const restored = hosts.filter((one) => one.clusterId === clusterId)
-  const formerId = formerClusterId(hosts, clusterId)
+  const record = lineageIn(found, clusterId).record(clusterId)
+  const known = found.isConfirmed ? found.lineage.eras.map((era) => era.clusterId) : []
+  const formerId =
+    clusterIdOf(record?.replaces ?? '') ||
+    formerClusterId(hosts, clusterId) ||
+    (known.find((id) => id !== clusterId) ?? '')
   // Once the cluster has had a leader, the member on a spare may have been moved or removed.
   const isUnused = restored.every(({ walEnd }) => walEnd?.term === 1)
   const spares = restored.filter(
@@ -23,10 +29,12 @@ export function findUnfinished(
       classifyHost(one) === 'startable' &&
       restored.every((other) => other === one || other.memberId !== one.memberId),
   )
-  const isRecorded = lineageIn(found, clusterId).record(clusterId)?.origin === 'restore'
   return {
     formerId,
     spares: isUnused ? spares.map(({ host }) => host) : [],
-    replaces: isRecorded || !isUnused ? undefined : lineageIn(found, formerId).timelineAt(formerId, Infinity),
+    replaces:
+      record || !isUnused || formerId === ''
+        ? undefined
+        : lineageIn(found, formerId).timelineAt(formerId, Infinity),
   }
 }
