@@ -11,7 +11,9 @@ steps:
   - forEach: inputs.plan.moves
     as: node
     steps:
-      - uses: inventory.remove
+      - name: >-
+          inventory: ${{ node.former }} ${{ node.host == "" ? "has left" : "is on " + node.host }}
+        uses: inventory.remove
         with:
           member: ${{ node.former }}
           keepHost: false

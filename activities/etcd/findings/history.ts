@@ -14,13 +14,25 @@ type LostWrites = {
   readonly isProven: boolean
   readonly restorable: boolean
   readonly overtaken: boolean
+  readonly isOriginal?: boolean
   readonly managedBy?: string | undefined
 }
 
 export const ofHistory = {
   'writes-lost': message(
     'The cluster serves an older or different history than it is known to have had, and no recorded restore explains that.',
-    ({ cluster, served, newer, isProven, unmounted, unseen, restorable, overtaken, managedBy }: LostWrites) =>
+    ({
+      cluster,
+      served,
+      newer,
+      isProven,
+      unmounted,
+      unseen,
+      restorable,
+      overtaken,
+      isOriginal,
+      managedBy,
+    }: LostWrites) =>
       sentences(
         `${cluster} has lost committed writes, for example because members started empty or from old data. It serves ${served}, which ${isProven ? 'does not' : 'is not known to'} continue ${newer.join(' or ')}.`,
         unmounted.length > 0
@@ -30,7 +42,9 @@ export const ofHistory = {
         unseen.length > 0 &&
           `The data on ${list(unseen)} cannot be reached, and may be the newest. Stop the cluster before that host boots, so that it cannot be overwritten. ${restorable ? 'Then inspect again, also if the host is gone for good.' : 'If the host is gone for good, run etcd-accept-loss instead.'}`,
         restorable &&
-          'To keep the served data instead, as after a deliberate reset or clone, run etcd-accept-loss once.',
+          (isOriginal
+            ? 'The served data is the original history. To keep the other one instead, name its copy in etcd-recover, as host or as snapshotHost and snapshotPath.'
+            : 'To keep the served data instead, as after a deliberate reset or clone, run etcd-accept-loss once.'),
         overtaken &&
           'The cluster has had more writes since then, and the two histories cannot be merged. Decide which to keep.',
       ),

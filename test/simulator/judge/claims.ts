@@ -51,7 +51,8 @@ export function extentsIn({ consequences, harm, message }: Approval): readonly E
 
 /** Reads the figures in the description of one loss. */
 export function figuresIn(words: string, source: Place): readonly Claim[] {
-  if (/^$|No acknowledged writes will be lost/.test(words)) return [{ kind: 'nothing-lost', words, source }]
+  if (/^$|No acknowledged writes will be lost|^no acknowledged writes/.test(words))
+    return [{ kind: 'nothing-lost', words, source }]
   const [, exact] = /^(\d+) revisions?/.exec(words) ?? []
   const [, least] = /at least (\d+) revisions?/.exec(words) ?? []
   if (exact) return [{ kind: 'exactly', revisions: Number(exact), words, source }]

@@ -15,7 +15,7 @@ export interface LogComparison {
   readonly hasLeft: boolean
   /** True if the served data continues shared writes, and has had more writes than the copy since then. */
   readonly isOvertaken: boolean
-  /** True if the copy's own writes began after those of the other log, which is therefore the original. */
+  /** True if the copy's own writes began after those of the other log, which is therefore the original, unless it was forced. */
   readonly isYounger: boolean
   /** The index of the first entry that only the copy has. */
   readonly partsAt: number
@@ -37,6 +37,8 @@ export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison
     // A later leader may still replace an uncommitted entry of another term.
     else if (other && (other.index <= served.end.commit || other.term === entry.term))
       (other.data.equals(entry.data) ? shared : own).push(entry)
+    // But not by this one, once the logs have parted.
+    else if (other && own.length > 0 && !other.data.equals(entry.data)) own.push(entry)
   }
   const [first] = own
   if (!first && shared.length === 0) return undefined
@@ -52,7 +54,11 @@ export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison
     keys: latestKeys(own),
     hasLeft: before.length > 0 && first?.changesMembers === true,
     isOvertaken: since.length > writes && before.some(isWrite),
-    isYounger: ownStamp !== undefined && theirStamp !== undefined && ownStamp > theirStamp,
+    isYounger:
+      theirs.get(partsAt)?.changesMembers !== true &&
+      ownStamp !== undefined &&
+      theirStamp !== undefined &&
+      ownStamp > theirStamp,
     partsAt,
   }
 }

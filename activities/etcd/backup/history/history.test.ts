@@ -101,12 +101,19 @@ describe('logs', () => {
     ['began earlier', '.ax', 1000, '.ab', 2000, false],
     ['began later, on a member with a lower ID', '.ax', 2 ** 48 + 2000, '.ab', 2 ** 49 + 1000, true],
     ['began earlier, on a member with a higher ID', '.ax', 2 ** 49 + 1000, '.ab', 2 ** 48 + 2000, false],
+    ['began after a forced start of the other', '.ax', 2000, '.a-b', 1000, false],
     ['have no counterpart', '.ax', 2000, '.a', 1000, false],
     ['have no time', '.ax', 0, '.ab', 1000, false],
   ])('a copy whose own writes %s', (_, copy, ownId, other, otherId, isYounger) => {
     expect(compareLogs(log(copy, 1, { x: ownId }), log(other, 1, { b: otherId }))).toMatchObject({
       isYounger,
     })
+  })
+
+  test('all entries after the logs have parted count, also beside an uncommitted one of another term', () => {
+    const served = log('.ab|c')
+    const entries = served.entries.map((entry) => (entry.index === 4 ? { ...entry, term: 3 } : entry))
+    expect(compareLogs(log('.axyz'), { ...served, entries })?.writes).toBe(3)
   })
 
   test('a committed prefix is behind, whatever follows it uncommitted', () => {

@@ -60,7 +60,8 @@ const comparingMs = 4000
 /** Describes the keys that only an old member has. The member needs no quorum, but must have answered with `status`. */
 export async function compareReturned(target: EtcdHost, status: EndpointStatus | undefined): Promise<string> {
   const { name, cluster, context } = target
-  if (status === undefined) return 'It was not serving clients, so its keys could not be compared.'
+  if (status === undefined)
+    return 'It was not serving clients, so its keys could not be compared. Its data may have writes that the recovery lost.'
   const compare = async (signal: AbortSignal) => {
     const old = context.cluster(cluster.name).endpoint(name).keyspace(signal, true)
     return findNewerKeys(old, status.revision, (await findCurrentEndpoint(target)).keyspace(signal))

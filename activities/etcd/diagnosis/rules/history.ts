@@ -54,6 +54,10 @@ export function judgeHistory(seen: Observation): RuleFinding | undefined {
   if (unmounted.length > 0 || (unseen.length > 0 && !vanishes))
     return found('writes-lost', evidence, run('etcd-force-stop'))
   if (copies.every(({ superseded }) => superseded))
-    return found('writes-lost', evidence, { ...run('etcd-accept-loss'), discards: 'writes' })
+    return found(
+      'writes-lost',
+      { ...evidence, isOriginal: true },
+      { ...run('etcd-accept-loss'), discards: 'writes' },
+    )
   return found('writes-lost', evidence, overtaken ? afterRepair(restoreOf(seen)) : restoreOf(seen))
 }

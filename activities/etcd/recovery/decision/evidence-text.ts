@@ -49,7 +49,7 @@ function alternative(decision: RecoveryDecision, way: 'survivor' | 'snapshot'): 
     return decision.situation === 'down' ? [`Recovery from a ${way} is not possible.`] : []
   return bestOfEach(wanted, copies).map((source) => {
     const other = { ...decision, source }
-    const lost = describeLoss({ ...other, ...assessLoss(other) }) || 'No acknowledged writes will be lost.'
+    const lost = describeLoss({ ...other, ...assessLoss(other) }) || 'no acknowledged writes.'
     return `Recovery from a ${way} (${placeOf(source)}${source.revision ? `, revision ${source.revision}` : ''}) loses: ${lost}`
   })
 }

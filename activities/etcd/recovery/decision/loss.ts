@@ -39,7 +39,7 @@ function isAtStake(one: Copy, { lastBackupAt = '' }: RecoverySurvey): boolean {
 }
 
 function assessStart({ survey, situation }: Chosen): Pick<RecoveryDecision, 'loss' | 'givenUp'> {
-  const { copies, diagnosis, hosts, hasLostWrites } = survey
+  const { copies, unfinished, hosts, hasLostWrites } = survey
   if (situation === 'serving') return { loss: { kind: 'none' }, givenUp: [] }
   const own = copies.filter(
     (one) =>
@@ -58,7 +58,8 @@ function assessStart({ survey, situation }: Chosen): Pick<RecoveryDecision, 'los
     one.standing === 'candidate' &&
     (one.point?.snapshotRevision ?? one.revision ?? 0) > Math.max(1, reached)
   const why =
-    (survey.unfinished && diagnosis.text) ||
+    (unfinished &&
+      `The data is from a restore that an earlier run did not finish, so all writes after ${unfinished.revision ? `revision ${unfinished.revision}` : 'its source'} are lost. The report of that run names the source.`) ||
     (hasLostWrites && severalHistories) ||
     whyStranded(survey) ||
     (givenUp.length > 0 && 'A backup has data that the members are not known to have.') ||

@@ -110,7 +110,10 @@ export const recoverPlan = defineAction({
     // A start does not move any member.
     const cluster = source.kind === 'start' ? { ...listed, members: {}, spares: [] } : listed
     const acknowledged = request.acknowledgeUnreachable
-    const unreachable = hostsOf(cluster).filter((host) => survey.unreachable.includes(host))
+    // Restored members cannot start beside a host that may have one of them.
+    const unreachable = hostsOf(survey.unfinished?.spares.length ? listed : cluster).filter((host) =>
+      survey.unreachable.includes(host),
+    )
     const open = unreachable.filter((host) => !acknowledged.includes(host))
     if (open.length > 0) {
       throw new RefusedError(

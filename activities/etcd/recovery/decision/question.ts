@@ -83,6 +83,7 @@ function ofStart(decision: Revised): FoundConsequence[] {
           : '',
     ),
     ...ofOtherHistories(decision),
+    ...consequence('note', 'former-data', isUnfinished && survey.diagnosis.text),
     ...consequence('note', 'returning-hosts', isUnfinished && returningNote(survey)),
   ]
 }

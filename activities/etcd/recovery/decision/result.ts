@@ -116,6 +116,8 @@ function leftToDo({ request, survey, progress }: Revised, leftOut: string): stri
         (name) => `Add ${name} again, on a spare: ${run('etcd-add-member', { name, to: 'HOST' })}`,
       ),
       leftOut !== '' && `When ${leftOut} can be reached again: ${run('etcd-fence-returned')}`,
+      survey.unfinished &&
+        `Find the snapshot copies that the interrupted run has left: ${run('etcd-inspect')}`,
       saved.length > 0 && `Look for writes worth keeping in the replaced data: ${saved.join(', ')}`,
       survey.hosts.some(({ data }) => data === 'there') &&
         `Once you no longer need the old data: ${run('etcd-clean-up')}`,

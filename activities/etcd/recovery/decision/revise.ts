@@ -137,7 +137,9 @@ function reread(first: RecoverySurvey, later: RecoverySurvey): Pick<RecoverySurv
   const update = (one: Copy): Copy | [] => {
     if (!isInPlace(one)) return one
     const read = later.copies.find((other) => placeOf(other) === placeOf(one))
-    const { standing, versus, ownWrites, latestKeys, clusterId, timeline } = one
+    const { standing, versus, ownWrites, clusterId, timeline } = one
+    // Clients may have written while the question was open.
+    const latestKeys = standing === 'served' && read?.latestKeys.length ? read.latestKeys : one.latestKeys
     return read ? { ...read, standing, versus, ownWrites, latestKeys, clusterId, timeline } : []
   }
   return { copies: first.copies.flatMap(update), named: first.named && [update(first.named)].flat()[0] }

@@ -93,7 +93,10 @@ export function standingAmong(
   if (copy.standing !== 'candidate') return copy.standing
   if (quorum.lost === 'no' && !etcd.split) {
     const side = sideOfCopy(one, all, history)
-    const isOfLoss = lostIds(history).some((id) => id === (copy.clusterId ?? id))
+    // A member may have gone on from a restore of the lost data, while the others went back to before it.
+    const isOfLoss = lostIds(history).some(
+      (id) => id === (copy.clusterId ?? id) || (isInPlace(copy) && one.ancestry?.has(id)),
+    )
     if (side === 'served' || (side === 'either' && (copy.kind === 'backup' || !isOfLoss))) return 'served'
     return isOfLoss && !hasNeverLed(one) && (copy.kind !== 'backup' || side === 'apart')
       ? 'candidate'

@@ -86,6 +86,7 @@ export const survey = z.strictObject({
     .strictObject({
       formerId: text.describe('The ID of the cluster that it has replaced; "" if unknown'),
       spares: names.describe('The spares on which it has put a member'),
+      revision: whole.optional().describe('The revision that it has restored, if that is recorded'),
       replaces: text.optional().describe('The timeline that it has replaced, if that is not recorded yet'),
     })
     .optional()

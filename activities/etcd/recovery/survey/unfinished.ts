@@ -31,6 +31,7 @@ export function findUnfinished(
   )
   return {
     formerId,
+    revision: record?.revision || undefined,
     spares: isUnused ? spares.map(({ host }) => host) : [],
     replaces:
       record || !isUnused || formerId === ''
