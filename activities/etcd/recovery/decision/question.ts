@@ -77,7 +77,9 @@ function ofStart(decision: Revised): FoundConsequence[] {
           ? 'none.'
           : 'none expected.',
       isUnfinished
-        ? 'whatever an unfinished restore did not bring back.'
+        ? survey.unfinished?.revision
+          ? `all writes after revision ${survey.unfinished.revision}, where an unfinished restore ends.`
+          : 'whatever an unfinished restore did not bring back.'
         : 'why' in loss
           ? `unknown; any writes that only ${survey.stranded.length > 0 ? `the log on ${listed(survey.stranded, 3)}` : 'a backup'} has.`
           : '',
