@@ -51,8 +51,13 @@ export async function followOnce(session: Session, survey: Survey): Promise<'fol
     world.hosts.some(
       ({ process, lastExit }) => !process && ['staleData', 'damagedDatabase'].includes(lastExit),
     )
+  // Nor does stopped data show a voter that has never started.
+  const lacksVoter =
+    'failure' in end &&
+    end.failure.step.endsWith('quorum') &&
+    world.hosts.some(({ process }) => process?.data.database.members.some(({ name }) => name === ''))
   // The advice to start members says what to do if that fails.
-  if (end.kind !== 'done' && isCalm && !wasRejected && !next.text.includes('If that fails'))
+  if (end.kind !== 'done' && isCalm && !wasRejected && !lacksVoter && !next.text.includes('If that fails'))
     judge.report('advice-fails', `${survey.findings[0]?.code} and ${next.runbook}`, next.text)
   return 'followed'
 }

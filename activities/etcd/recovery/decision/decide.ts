@@ -235,9 +235,13 @@ function chooseCopy(question: Question): Choice {
 
 /** An unfinished restore may have left the only copy of a member's data that is now out of reach. */
 function restoredFromUnknown(source: Copy, { survey, request }: Question): readonly Copy[] {
-  if (source.kind !== 'backup' || request.way !== 'recommended' || survey.unreachable.length === 0) return []
-  const known = source.revision ?? 0
-  const isLater = ({ revision = 0 }: Copy) => revision > known && revision !== known + request.bump
+  if (request.way !== 'recommended' || survey.unreachable.length === 0 || source.revision === undefined)
+    return []
+  const least = source.revision
+  // Each entry of a log adds at most one revision to its database.
+  const most = least + ((source.kind === 'survivor' && source.log?.index) || 0)
+  const isLater = ({ revision = 0 }: Copy) =>
+    revision > most && (revision < least + request.bump || revision > most + request.bump)
   return survey.copies.filter((one) => one.standing === 'unfinished' && isLater(one)).slice(0, 1)
 }
 

@@ -199,7 +199,9 @@ function whyLogsIncomplete(survey: RecoverySurvey): string {
   // Without a member list, only the inventory says that an unreachable spare is no member.
   const isListed = survey.members.some(({ reachable }) => reachable)
   const spares = hosts.filter(({ member, reachable }) => member === '' && !reachable && !isListed)
-  const isMinority = missing.length + unlisted < quorumOf(voters)
+  // An even number suggests that it lacks a member.
+  const doubtful = !isListed && voters % 2 === 0 ? 1 : 0
+  const isMinority = missing.length + unlisted + doubtful < quorumOf(voters + doubtful)
   if (isMinority && missing.length + unlisted + spares.length < quorumOf(voters + spares.length)) return ''
   const names = (some: typeof hosts) => some.map(({ host }) => host).join(' and ')
   const gone = missing.filter(({ data }) => data === 'none')
