@@ -145,6 +145,9 @@ export function judgeQuestion(
 function judgeSource(judge: Judge, source: string, chosen: Database, lost: readonly Write[]): void {
   // The approval of a restore that did not finish has given up nothing.
   const isUndone = judge.circumstances.has('after an unfinished restore')
+  // Going on with the data that an approved restore has put in place only finishes that restore.
+  const { data: inPlace } = judge.world.hosts.find(({ name }) => name === source) ?? {}
+  if (isUndone && inPlace?.madeBy && inPlace.log.every(({ term }) => term === 1)) return
   const kept = judge.writes.filter(({ key, isSettled }) => (isUndone || !isSettled) && hasKey(chosen, key))
   const usable = copiesIn(judge.world).filter(
     (one) =>

@@ -47,9 +47,10 @@ export async function followOnce(session: Session, survey: Survey): Promise<'fol
     session.isUntroubled && world.hosts.every(({ isOn, obstacles }) => isOn && obstacles.size === 0)
   // Only a start shows that etcd rejects a stopped member's data. The next inspection then advises a replacement.
   const wasRejected =
-    ['etcd-start-members', 'etcd-finish-move'].includes(next.runbook) &&
+    (['etcd-start-members', 'etcd-finish-move'].includes(next.runbook) ||
+      survey.findings[0]?.code === 'quorum-data-set-aside') &&
     world.hosts.some(
-      ({ process, lastExit }) => !process && ['staleData', 'damagedDatabase'].includes(lastExit),
+      ({ process, lastExit }) => !process && ['staleData', 'damagedDatabase', 'removed'].includes(lastExit),
     )
   // Nor does stopped data show a voter that has never started.
   const lacksVoter =

@@ -202,7 +202,9 @@ async function withoutQuorum(
     // The logs of one history can have any length. Only different entries show that there are two.
     const data = { ...dataOn(host), ...(log?.conflicts && { log }) }
     const copy = placeMember(data, served, lost)
-    members.push(isGivenUp(found, served, data) ? { ...copy, lost: false } : copy)
+    // A member that has started empty and has never had a leader has no writes.
+    const isEmpty = host.walEnd?.term === 1 && (data.revision ?? Infinity) <= 1
+    members.push(isEmpty || isGivenUp(found, served, data) ? { ...copy, lost: false } : copy)
   }
   const copies = [...members, ...lost.slice(0, mostBackups)]
   const keys = copies.some((one) => one.lost) ? latestKeys(reference?.entries ?? []) : []

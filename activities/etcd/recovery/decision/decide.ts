@@ -276,7 +276,8 @@ function whyNoSource({ survey, request, situation }: Question): string {
   const { cluster, way } = request
   const { hosts, copies, rejected, unknown } = survey
   const others = bestOfEach(
-    copies.filter(({ standing }) => standing !== 'served'),
+    // After a compaction, nothing shows whether a backup has lost writes.
+    copies.filter(({ kind, standing }) => standing !== 'served' || kind === 'backup'),
     copies,
   )
   const ofData = hosts.flatMap(({ host, why, failure }) => (failure === '' ? why : `On ${host}: ${failure}`))

@@ -6,7 +6,7 @@ import { readWalSegment } from '../../access/host/wal-end.ts'
 import { committedTo } from '../../backup/history/compare-logs.ts'
 import { listMovedLogs } from '../../backup/history/moved-aside.ts'
 import type { Observation, ObservedHost } from '../../diagnosis/observe/observation.ts'
-import { classifyHost, clusterOn } from '../../diagnosis/rules/standing.ts'
+import { classifyHost, clusterOn, obstacleOf } from '../../diagnosis/rules/standing.ts'
 import type { Examined } from './compare-copies.ts'
 import type { DirectoryCopy } from './copy.ts'
 
@@ -40,7 +40,9 @@ async function examine(target: EtcdHost, seen: ObservedHost, readsLog: boolean):
     const copy = { ...own, kind: 'database', memberId: status?.memberId, revision: status?.revision } as const
     const found = isRunning ? { copy } : await withDatabase(target, { copy })
     // An etcd that fails to join leaves an empty database behind.
-    return found.copy.revision ? found : []
+    // The database of one that runs without its log and without a leader can be read once it has stopped.
+    const isUnread = isRunning && !status && obstacleOf(seen, 'log-deleted') !== undefined
+    return isUnread || found.copy.revision ? found : []
   }
   const isDamaged = classifyHost(seen) === 'damaged'
   if (!isRunning && !database && !seen.isDeferred) return []
