@@ -148,6 +148,8 @@ function judgeSource(judge: Judge, source: string, chosen: Database, lost: reado
   // Going on with the data that an approved restore has put in place only finishes that restore.
   const { data: inPlace } = judge.world.hosts.find(({ name }) => name === source) ?? {}
   if (isUndone && inPlace?.madeBy && inPlace.log.every(({ term }) => term === 1)) return
+  // Nor is anything chosen by rebuilding a cluster from the data that it serves.
+  if (inPlace && servedDatabases(judge.world).includes(inPlace.database)) return
   const kept = judge.writes.filter(({ key, isSettled }) => (isUndone || !isSettled) && hasKey(chosen, key))
   const usable = copiesIn(judge.world).filter(
     (one) =>

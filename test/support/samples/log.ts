@@ -14,14 +14,15 @@ const put = (key: string, id = 0) =>
 
 /**
  * Builds a write-ahead log. A letter writes that key, `.` is an election, and `-` removes a member. Entries after `|`
- * are not committed. `ids` has the request ID of each letter.
+ * are not committed, and are from another leader. `ids` has the request ID of each letter.
  */
 export function logOf(text: string, first = 1, ids: Readonly<Record<string, number>> = {}): WalSegment {
   const letters = text.replace('|', '').split('')
+  const committed = `${text}|`.indexOf('|')
   const entries = letters.map((letter, at): WalEntry => {
     const data = /\w/.test(letter) ? put(letter, ids[letter]) : Buffer.from(letter === '-' ? [8, 1] : [])
-    return { term: 2, index: first + at, changesMembers: letter === '-', data }
+    return { term: at < committed ? 2 : 3, index: first + at, changesMembers: letter === '-', data }
   })
-  const commit = first - 1 + `${text}|`.indexOf('|')
+  const commit = first - 1 + committed
   return { entries, end: { term: 2, index: first - 1 + entries.length, commit } }
 }

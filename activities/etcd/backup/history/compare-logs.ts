@@ -30,8 +30,11 @@ export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison
   const theirs = new Map(served.entries.map((entry) => [entry.index, entry]))
   const last = Math.max(served.end.index, served.end.commit)
   const [shared, own]: [WalEntry[], WalEntry[]] = [[], []]
+  // One term has one leader, so an entry that differs within it is of another history even if it is not committed.
+  const isComparable = ({ index, term }: WalEntry) =>
+    index <= copy.end.commit || theirs.get(index)?.term === term
   // Each member generates the entries of term 1 itself, from its initial cluster.
-  for (const entry of copy.entries.filter(({ index, term }) => index <= copy.end.commit && term > 1)) {
+  for (const entry of copy.entries.filter((one) => isComparable(one) && one.term > 1)) {
     const other = theirs.get(entry.index)
     if (entry.index > last) own.push(entry)
     // A later leader may still replace an uncommitted entry of another term.

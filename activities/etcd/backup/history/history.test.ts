@@ -111,9 +111,12 @@ describe('logs', () => {
   })
 
   test('all entries after the logs have parted count, also beside an uncommitted one of another term', () => {
-    const served = log('.ab|c')
-    const entries = served.entries.map((entry) => (entry.index === 4 ? { ...entry, term: 3 } : entry))
-    expect(compareLogs(log('.axyz'), { ...served, entries })?.writes).toBe(3)
+    expect(compareLogs(log('.axyz'), log('.ab|c'))?.writes).toBe(3)
+  })
+
+  test('an uncommitted entry that differs within one term is of another history', () => {
+    const copy = log('.ax')
+    expect(place({ ...copy, end: { ...copy.end, commit: 2 } }, log('.ab'))).toBe('diverged')
   })
 
   test('a committed prefix is behind, whatever follows it uncommitted', () => {

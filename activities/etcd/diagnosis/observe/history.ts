@@ -202,9 +202,12 @@ async function withoutQuorum(
     // The logs of one history can have any length. Only different entries show that there are two.
     const data = { ...dataOn(host), ...(log?.conflicts && { log }) }
     const copy = placeMember(data, served, lost)
-    // A member that has started empty and has never had a leader has no writes.
-    const isEmpty = host.walEnd?.term === 1 && (data.revision ?? Infinity) <= 1
-    members.push(isEmpty || isGivenUp(found, served, data) ? { ...copy, lost: false } : copy)
+    // A member that has never had a leader has accepted no writes.
+    members.push(
+      (host.walEnd ?? own?.end)?.term === 1 || isGivenUp(found, served, data)
+        ? { ...copy, lost: false }
+        : copy,
+    )
   }
   const copies = [...members, ...lost.slice(0, mostBackups)]
   const keys = copies.some((one) => one.lost) ? latestKeys(reference?.entries ?? []) : []

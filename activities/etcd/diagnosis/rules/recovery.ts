@@ -128,7 +128,9 @@ function judgeStart(seen: Observation, lost: Lost): OutageVerdict {
   if (broken && running.length + stopped.length < lost.quorum)
     return repair(broken, judgeEnded(seen, broken), forced)
   // A member that ran without its disk has another history, which would compete with that of the others.
-  const diskless = hostsThat(seen, 'runs', 'repair').find((host) => isUnmounted(host) && host.memberId !== '')
+  const diskless = hostsThat(seen, 'runs', 'repair').find(
+    (host) => isUnmounted(host) && (host.memberId !== '' || host.data === 'there'),
+  )
   if (diskless) {
     const whileRunning = nextStartFindings(diskless).find(({ evidence }) => evidence['kind'] === 'other-data')
     return repair(diskless, whileRunning ?? judgeEnded(seen, diskless), afterRepair(start))

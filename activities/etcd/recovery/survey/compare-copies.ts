@@ -82,7 +82,8 @@ export function sideOfCopy(one: Examined, all: readonly Examined[], history: Clu
   const verdicts = [compareByLog(served, one), compareByLog(one, served)]
   if (verdicts.includes('contains')) return 'served'
   if (verdicts.every((verdict) => verdict === 'lacks')) return 'apart'
-  return placed && lostCopies(history).length > 0 ? 'either' : 'served'
+  const isInDoubt = placed !== undefined || exceeds(copy.revision, served.copy.revision)
+  return isInDoubt && lostCopies(history).length > 0 ? 'either' : 'served'
 }
 
 /** A cluster at revision 1 has never been written to. */
