@@ -214,6 +214,7 @@ const isBeyondQuorate: Readonly<Record<string, (session: Session) => boolean>> =
   'member-wal-deleted': ({ world, judge }) =>
     servedDatabases(world).length < 3 &&
     world.hosts.every(({ name, data }) => data || !judge.cluster().spares.includes(name)),
+  'member-of-other-cluster': ({ world }) => servingLeaders(world).length > 1,
   'data-undecided': ({ world }) =>
     new Set(servedDatabases(world).map(({ events }) => events.map(({ key }) => key).join())).size > 1,
 }

@@ -31,8 +31,11 @@ export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison
   const last = Math.max(served.end.index, served.end.commit)
   const [shared, own]: [WalEntry[], WalEntry[]] = [[], []]
   // One term has one leader, so an entry that differs within it is of another history even if it is not committed.
-  const isComparable = ({ index, term }: WalEntry) =>
-    index <= copy.end.commit || theirs.get(index)?.term === term
+  // The exception is force-new-cluster, which replaces uncommitted entries with removals of the same term.
+  const isComparable = ({ index, term }: WalEntry) => {
+    const other = theirs.get(index)
+    return index <= copy.end.commit || (other?.term === term && !other.changesMembers)
+  }
   // Each member generates the entries of term 1 itself, from its initial cluster.
   for (const entry of copy.entries.filter((one) => isComparable(one) && one.term > 1)) {
     const other = theirs.get(entry.index)

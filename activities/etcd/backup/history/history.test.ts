@@ -117,6 +117,7 @@ describe('logs', () => {
   test('an uncommitted entry that differs within one term is of another history', () => {
     const copy = log('.ax')
     expect(place({ ...copy, end: { ...copy.end, commit: 2 } }, log('.ab'))).toBe('diverged')
+    expect(place({ ...copy, end: { ...copy.end, commit: 2 } }, log('.a--'))).toBe('behind')
   })
 
   test('a committed prefix is behind, whatever follows it uncommitted', () => {

@@ -41,7 +41,9 @@ export function findMoves(scope: ClusterScope, { etcd, hosts }: Pick<Observation
     const isTaken = etcd.members.some(
       ({ id, peerHost }) => id !== member.id && id === from?.memberId && peerHost === from.host,
     )
-    return isVoter && !isTaken && from && to
+    // A second cluster that accepts writes there is a split, and finishing a move would give it up.
+    const isSplit = member.stray && (from?.status?.leader ?? '0') !== '0'
+    return isVoter && !isTaken && !isSplit && from && to
       ? [{ member, from, to, clusterId: etcd.clusterId, hosts, isAlone: etcd.voters === 1 }]
       : []
   })

@@ -173,6 +173,9 @@ function judgeMembership(seen: Observation, view: MemberView): RuleFinding | und
   const add = peerHost ? finishJoin : afterRepair(finishJoin)
   if (host === '') return found('inventory-lacks-member', { member, host: peerHost, id }, add)
   if (peerHost === host || on(host)?.newAddress) return undefined
+  // Correcting the inventory would hide a second cluster that accepts writes.
+  const { leader = '0', clusterId = '' } = on(host)?.status ?? {}
+  if (view.stray && leader !== '0') return found('member-of-other-cluster', { member, host, clusterId })
   return found('member-on-other-host', { member, host, peerHost, peerUrls })
 }
 
