@@ -24,9 +24,14 @@ export interface LogComparison {
 /**
  * Compares two logs. Returns undefined if they have no index in common. In one history, a committed entry is identical
  * in every log (the Raft paper, section 5.4.3). A cluster that started again repeats terms and indexes, but not the
- * contents, because each request has an ID with a timestamp (etcd, pkg/idutil).
+ * contents, because each request has an ID with a timestamp (etcd, pkg/idutil). `withUncommitted` also counts
+ * writes that may have been acknowledged, but that a restore from the copy would drop.
  */
-export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison | undefined {
+export function compareLogs(
+  copy: WalSegment,
+  served: WalSegment,
+  withUncommitted = false,
+): LogComparison | undefined {
   const theirs = new Map(served.entries.map((entry) => [entry.index, entry]))
   const last = Math.max(served.end.index, served.end.commit)
   const [shared, own]: [WalEntry[], WalEntry[]] = [[], []]
@@ -34,7 +39,7 @@ export function compareLogs(copy: WalSegment, served: WalSegment): LogComparison
   // The exception is force-new-cluster, which replaces uncommitted entries with removals of the same term.
   const isComparable = ({ index, term }: WalEntry) => {
     const other = theirs.get(index)
-    return index <= copy.end.commit || (other?.term === term && !other.changesMembers)
+    return index <= copy.end.commit || (withUncommitted && other?.term === term && !other.changesMembers)
   }
   // Each member generates the entries of term 1 itself, from its initial cluster.
   for (const entry of copy.entries.filter((one) => isComparable(one) && one.term > 1)) {

@@ -115,9 +115,13 @@ describe('logs', () => {
   })
 
   test('an uncommitted entry that differs within one term is of another history', () => {
-    const copy = log('.ax')
-    expect(place({ ...copy, end: { ...copy.end, commit: 2 } }, log('.ab'))).toBe('diverged')
-    expect(place({ ...copy, end: { ...copy.end, commit: 2 } }, log('.a--'))).toBe('behind')
+    const { entries, end } = log('.ax')
+    const copy = { entries, end: { ...end, commit: 2 } }
+    expect(['.ab', '.a--'].map((text) => compareLogs(copy, log(text), true)?.conflicts)).toEqual([
+      true,
+      false,
+    ])
+    expect(place(copy, log('.ab'))).toBe('behind')
   })
 
   test('a committed prefix is behind, whatever follows it uncommitted', () => {

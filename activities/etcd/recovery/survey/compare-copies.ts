@@ -40,7 +40,7 @@ const committedPart = ({ entries, end }: WalSegment): WalSegment => ({
 /** Returns what only `other` has, or undefined if the logs do not tell. */
 function logBeyond(one: Examined, other: Examined) {
   if (!one.segment || !other.segment || one.copy.clusterId !== other.copy.clusterId) return undefined
-  return compareLogs(other.segment, committedPart(one.segment))
+  return compareLogs(other.segment, committedPart(one.segment), true)
 }
 
 export function compareByLog(one: Examined, other: Examined): Verdict | undefined {
