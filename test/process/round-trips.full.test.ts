@@ -125,8 +125,8 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   })
 
   campaignTest.each([
-    ['survivor', [52, 117, 615, 53], [13, 26, 144, 17, 92]],
-    ['snapshot', [44, 98, 478, 48], [19, 34, 176, 20, 119]],
+    ['survivor', [52, 116, 615, 53], [13, 25, 144, 17, 92]],
+    ['snapshot', [44, 97, 478, 48], [19, 33, 176, 20, 119]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)

@@ -47,6 +47,7 @@ export async function countedRun(
   const counting = (cluster: EtcdCluster): EtcdCluster => ({
     ...cluster,
     get: (...asked) => RoundTrips.waitFor(cluster.get(...asked)),
+    readDate: (...asked) => RoundTrips.waitFor(cluster.readDate(...asked)),
     endpoint: (host) =>
       new Proxy(cluster.endpoint(host), {
         get(endpoint, name) {
