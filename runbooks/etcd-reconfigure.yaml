@@ -193,7 +193,7 @@ steps:
           - set:
               moved: >-
                 ${{ vars.moved + [member.host + ': ' + move.settings.map(flag, flag + '=' + move.settings[flag]).join(', ') +
-                '; the old data is in ' + steps.relocated.aside] }}
+                '; the old data of ' + move.former.dataDir + ' is now in ' + steps.relocated.aside] }}
       - call: etcd.start
         with:
           full: ${{ steps.before.alarms.size() > 0 }}

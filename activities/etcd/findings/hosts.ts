@@ -120,7 +120,7 @@ export const ofHosts = {
   'certificate-lacks-address': message(
     'A certificate of a member is not valid for the address in its peer or client URL.',
     ({ certificates }: Member & { certificates: Hosts }) =>
-      `${certificates.join('; ')}. Members and clients reject such certificates, and a restore would not help. Replace each with one for its host's own address.`,
+      `${certificates.join('; ')}. Members and clients reject such certificates, and a restore would not help. Have new ones issued, each for its host's own address.`,
   ),
   'certificate-lacks-client-use': message(
     'A member certificate is only valid for server authentication, but etcd also uses it as a client certificate.',

@@ -61,7 +61,7 @@ export const ofDownMembers = {
       sentences(
         `${host} now has the address ${address} instead of ${former}.`,
         'Update the address in its configuration and in its certificates, if any.',
-        update && `Run this against another member: \`${update}\`.`,
+        update && `Run this with the endpoint and credentials of another member: \`${update}\`.`,
       ),
   ),
   'member-copy-unknown': down<{ unreachable: readonly string[] }>(
@@ -228,7 +228,7 @@ export const ofMembership = {
     ) =>
       e.peerHost
         ? `The inventory lists ${e.member} on ${e.host}, but the member list shows it on ${e.peerHost}, and that is in force. Set "${e.member}: ${e.peerHost}" under members in the inventory.`
-        : `The member list has the peer URL ${e.peerUrls.join(', ')} for ${e.member}, ${e.isClientUrl ? `which is its client URL` : `at which its etcd on ${e.host} is not known to listen, as after a restore without the cluster flags`}. Correct the member list: \`${e.update}\`.`,
+        : `The member list has the peer URL ${e.peerUrls.join(', ')} for ${e.member}, ${e.isClientUrl ? `which is its client URL` : `at which its etcd on ${e.host} is not known to listen, as after a restore without the cluster flags`}. Correct the member list, with the endpoint and credentials that you use for etcdctl: \`${e.update}\`.`,
   ),
   'inventory-lacks-member': message(
     'A voting member is missing from the inventory.',

@@ -75,7 +75,7 @@ export const ofRecent = {
     'A member that is running now restarted at least three times in an hour, apart from restarts by runs.',
     (e: Member & Counted & { cause: ExitCause; line: string; stops?: number | undefined }) =>
       sentences(
-        `${e.member} on ${e.host} restarted ${e.count} times ${inTheLast(e.periodMs)}${e.stops ? `: ${countOf(e.stops, 'time')} after a clean stop, and ${countOf(e.count - e.stops, 'time')} as follows` : ''}.`,
+        `${e.member} on ${e.host} restarted ${e.count} times ${inTheLast(e.periodMs)}${e.stops ? `: ${countOf(e.stops, 'time')} after a clean stop, and ${countOf(e.count - e.stops, 'time')} without one` : ''}.`,
         restartTexts[e.cause] ?? `${exitCauses[e.cause].text} Its log says "${e.line}". Fix that.`,
       ),
   ),

@@ -81,7 +81,7 @@ export async function whyOtherDirectory(target: EtcdHost, identity: Identity | u
   const { name, layout } = target
   const process = identity && (await findMemberProcess(target, { identities: [identity] }))
   return process && process.dataDir !== layout.dataDir
-    ? `etcd on ${name} is running with ${process.dataDir}, not ${layout.dataDir}.`
+    ? `etcd on ${name} is running with the data in ${process.dataDir}, not ${layout.dataDir}.`
     : undefined
 }
 

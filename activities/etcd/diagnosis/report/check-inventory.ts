@@ -81,7 +81,7 @@ export async function compareWithInventory(environment: Environment, name: strin
     ...urgent.map((one) =>
       restated(
         one,
-        'a healthy cluster',
+        'no urgent finding',
         `For the command that fixes this: quorate run etcd-inspect -c ${name}`,
       ),
     ),

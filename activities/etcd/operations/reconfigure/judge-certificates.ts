@@ -98,7 +98,7 @@ function ownProblems({ host, address, now, next }: HostTls, use: TlsUse, nowMs: 
 function keptProblem({ host, now, next, silentAt }: HostTls): string | undefined {
   const [kept] = next.server.chain ? [] : (now.server.chain ?? [])
   return kept && silentAt !== undefined && !namesAddress(kept, silentAt)
-    ? `The server certificate of ${host} is not valid for ${silentAt}, and the directory has no new one. Add it.`
+    ? `The server certificate of ${host} is not valid for ${silentAt}, and the directory has no new one. Add it and its key to the subdirectory ${host}.`
     : undefined
 }
 

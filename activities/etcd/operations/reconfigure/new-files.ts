@@ -39,7 +39,12 @@ export async function readNewFiles(
   const place = join(directory, host)
   const names = await listLocalPrograms(place)
   if (!names || names.length === 0)
-    return { files: [], problems: [`The directory ${place} with files for ${host} is missing or empty.`] }
+    return {
+      files: [],
+      problems: [
+        `The directory ${place} with files for ${host} is missing or empty. If ${host} keeps its certificates, copy them there.`,
+      ],
+    }
   const wanted = tlsFlags.flatMap((flag) => {
     const path = settings.get(flag)
     return path === undefined || path === '' ? [] : [{ flag, path }]
