@@ -7,4 +7,4 @@ export const differenceText = ({
   seen,
   hint,
 }: InventoryCheck['differences'][number]): string =>
-  `${where}: expected ${expected}${/^[A-Z]/.test(seen) ? '.' : ';'} ${hint === '' ? seen : `${seen.replace(/\.$/, '')}. ${hint}`}`
+  `${where}: expected ${expected}; ${hint === '' ? seen : `${seen.replace(/\.$/, '')}. ${hint}`}`
