@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { setPlaces } from '../../../activities/etcd/diagnosis/inventory/set-places.ts'
 import { commandsIn } from '../../../dsl/program/named-command.ts'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { z } from 'zod'
 import { decide, failureMessage, waitingOf } from '../../hosts/decisions.ts'
 import {
   describeOnHosts,
@@ -225,7 +226,12 @@ describeOnHosts('a move of the data directory', () => {
       expect(await failureMessage(failing)).toMatch(/Rolled back/)
       expect(await openOn('h3')).toEqual(['/srv/data/member/snap', '/var/lib/wal'])
       await setUnit('h3', '')
-      await (await start(['wal-dir=/srv/wal'], member)).result()
+      const { outputs } = await (await start(['wal-dir=/srv/wal'], member)).result()
+      const [, aside] =
+        /^h3: wal-dir=\/srv\/wal; the old data of \/srv\/data is now in (\S+)$/.exec(
+          z.array(z.string()).parse(outputs['moved']).join(),
+        ) ?? []
+      await sh('h3', `test -s ${aside}/member/snap/db`)
     })
     expect(lost).toEqual([])
     expect(await openOn('h3')).toEqual(['/srv/data/member/snap', '/srv/wal'])

@@ -19,8 +19,8 @@ test.each([
 test.each([
   ['--data-dir=/data', ['--data-dir=/data'], {}],
   ['--name=a', ['--data-dir=/data'], {}],
-  ['--name=a', [], { 'data-dir': '/work/a.etcd' }],
+  ['--name=a', [], { 'data-dir': '/srv/a.etcd' }],
   ['--data-dir=/data/${NAME}', ['--data-dir=/data/a'], { 'data-dir': '/data/a' }],
 ])('a member with %s, running with %j, keeps its data directory', (flags, running, changes) => {
-  expect(pinnedDirectories(unit(flags), startedWith(running, []), '/work/a.etcd')).toEqual(changes)
+  expect(pinnedDirectories(unit(flags), startedWith(running, []), '/srv/a.etcd')).toEqual(changes)
 })
