@@ -210,7 +210,7 @@ export const ofMembership = {
   'member-of-other-cluster': message(
     'The etcd on a host in the inventory belongs to a different cluster.',
     ({ host, clusterId }: OnHost & { clusterId: string }) =>
-      `${host} is running a member of a different cluster (${clusterId}). Fix the inventory, or stop etcd there.`,
+      `${host} is running a member of a different cluster (${clusterId}), so what clients wrote there is not in this one. This cluster's member list is in force, and ${host} is the odd one out. Point this cluster's clients away from ${host}, then take it out of this cluster's inventory.`,
   ),
   'member-cloned': message(
     "A member was started with a copy of another member's data, and has overwritten that member's name in the member list.",
