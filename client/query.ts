@@ -1,4 +1,4 @@
-import type { RunEvidence } from '../workflows/contract/run-api.ts'
+import type { QueryName, RunEvidence } from '../workflows/contract/run-api.ts'
 import { type TemporalConnection, isUnreachable } from './connection.ts'
 
 /**
@@ -8,7 +8,7 @@ import { type TemporalConnection, isUnreachable } from './connection.ts'
 export async function queryRun<Result>(
   connection: TemporalConnection,
   id: string,
-  name: 'status' | 'evidence',
+  name: QueryName,
   timeoutMs: number,
 ): Promise<Result | undefined> {
   try {

@@ -31,6 +31,8 @@ export interface Ports {
   readonly policy?: PolicyPorts | undefined
   /** Missing if the run cannot make a custom change to a cluster, and in runs of 0.4.0 and earlier. */
   readonly watch?: WatchPorts | undefined
+  /** Called before each step, and first with "" for the top level. `values` returns what its expressions can read. */
+  reach?(path: string, values: () => Values): void
   /** Performs an action, or polls it as a gate. Throws `StepFailure` if it does not succeed. */
   call(call: ActionCall): Promise<Json>
   /** Sends a notification. Never throws. The result lists the channels that accepted it. */

@@ -34,7 +34,7 @@ import type { Person } from '../../dsl/policy/person.ts'
 
 /** The contract between workflows, worker and clients: updates, queries, memos, results and activities. Types only. */
 
-export type QueryName = 'status' | 'program' | 'state' | 'evidence'
+export type QueryName = 'status' | 'program' | 'state' | 'evidence' | 'values'
 
 /** The argument of every update. The argument and each of its fields are optional. */
 export interface UpdateArgument {
@@ -177,6 +177,19 @@ export interface RunStatus extends NamedUser {
 
 /** The `state` query: the state of the run, with the newest 2,000 results. */
 export type StateAnswer = RunState
+
+/**
+ * The `values` query: what an expression can read at the step that waits or started last, or at the top level once the
+ * run has finished. It is null before the first step, and for a fleet or an incident.
+ */
+export interface RunValues {
+  /** The path of that step. Missing for the top level. */
+  readonly step?: string
+  /** `inputs`, `run`, `vars`, `steps`, the part of `inventory` that the program reads, and any loop variables. */
+  readonly values: Readonly<Record<string, Json>>
+  /** The values that were too large to send, such as `steps.dump`. They are missing from `values`. */
+  readonly leftOut: readonly string[]
+}
 
 /** The plan that a run executes. The run is refused if the cluster has changed since the plan was created. */
 export interface PlanPin {

@@ -30,6 +30,7 @@ export async function interpret(
   override?: OverrideRequest,
 ): Promise<RunEnd> {
   const root = rootContext(Scope.of(initial), program.quorum)
+  ports.reach?.(root.path, () => root.scope.values())
   const outline = new Outline(program, root)
   const memory = new Memory(state)
   const report = (phase: RunPhase, waiting?: Waiting, warnings: readonly string[] = []): void => {

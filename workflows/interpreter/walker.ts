@@ -192,6 +192,7 @@ export class Walker {
 
   /** Attempts a step until it finishes or its bodies are entered. */
   async #enter(step: Step, context: StepContext): Promise<readonly Body[] | undefined> {
+    this.#run.ports.reach?.(context.path, () => context.scope.values())
     let failure = this.#direction.openFailure?.(context.path)
     for (;;) {
       const outcome: Outcome = failure ? { kind: 'failed', failure } : await this.#attempt(step, context)

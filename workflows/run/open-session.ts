@@ -1,4 +1,5 @@
 import { CancellationScope, defineQuery, setHandler, workflowInfo } from '@temporalio/workflow'
+import { isFinalPhase } from '../../views/run/run.ts'
 import type { QueryName, RunEvidence, StateAnswer } from '../contract/run-api.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
 import { openUpdates } from '../decisions/updates.ts'
@@ -16,6 +17,9 @@ export function openSession(startedMs = Date.now(), journal?: CarriedJournal): R
   answer('state', 'The most recent step results.', () => newestResults(session))
   answer('evidence', 'All questions and decisions so far, including refused decisions.', () =>
     evidenceOf(session),
+  )
+  answer('values', 'The inputs, variables and step results that an expression can read.', () =>
+    session.scopes.at(isFinalPhase(session.phase) ? '' : session.waiting?.failure.step),
   )
   openUpdates(session)
   CancellationScope.current().cancelRequested.catch(() => session.cancel())

@@ -33,6 +33,7 @@ import { approveByConsent } from './consent.ts'
 import { PhasePublisher } from './phase-publisher.ts'
 import { askedEntry, withTerms } from './questions.ts'
 import { memoOf } from './run-memo.ts'
+import { RunScopes } from './run-scopes.ts'
 import { untilAllWait } from './turns.ts'
 import { RunMembers } from './run-members.ts'
 
@@ -57,6 +58,7 @@ export class RunSession implements Decidable {
   #asked = 0
   #given: readonly Decision[] = []
   readonly journal: Journal
+  readonly scopes = new RunScopes()
   readonly members = new RunMembers(this, () => this.#writeDetails())
   /** The measurements that are available at the end of the run. */
   figures: Pick<RunStatus, 'availability' | 'recovery'> = {}

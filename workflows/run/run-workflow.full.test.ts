@@ -1,7 +1,10 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common'
-import { gate, program, template, undoneBy, uses } from '../../test/replay/build.ts'
+import { openConnection } from '../../client/connection.ts'
+import { NoSuchRun } from '../../client/errors.ts'
+import { readRunValues } from '../../client/run-values.ts'
+import { forEach, gate, program, set, template, undoneBy, uses } from '../../test/replay/build.ts'
 import {
   endOf,
   failing,
@@ -225,4 +228,30 @@ describe('cancel', () => {
     await handle.cancel()
     expect(await endOf(handle)).toBeInstanceOf(CancelledFailure)
   })
+})
+
+test('the values are those of the waiting step, and those of the top level once the run has finished', async () => {
+  world.offer(
+    program('values', [
+      uses('a', 'look'),
+      set('s', { next: '${{ steps.a.n + 1 }}' }),
+      forEach('each', '["h1"]', [uses('b', 'look'), uses('c', 'do')]),
+    ]),
+  )
+  world.on('look', () => ({ n: 1 }))
+  world.on('do', () => Promise.reject(failing('ActionError', 'It broke.')))
+  const handle = await world.start('values')
+  await untilWaiting(handle)
+  const connection = await openConnection({ environment: { TEMPORAL_ADDRESS: world.env.address } })
+  const top = { inputs: {}, run: expect.anything(), vars: { next: 2 }, steps: { a: { n: 1 } } }
+  expect(await readRunValues(connection, handle.workflowId)).toEqual({
+    step: 'each[h1]/c',
+    values: { ...top, item: 'h1', steps: { a: { n: 1 }, b: { n: 1 } } },
+    leftOut: [],
+  })
+  await handle.executeUpdate('abort', { args: [{ by: 'ada' }] })
+  await endOf(handle)
+  expect(await readRunValues(connection, handle.workflowId)).toEqual({ values: top, leftOut: [] })
+  await expect(readRunValues(connection, 'none')).rejects.toThrow(NoSuchRun)
+  await connection.close()
 })

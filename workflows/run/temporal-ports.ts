@@ -35,6 +35,7 @@ import { policyPorts } from './policy-ports.ts'
 import { runCommandCheck, runPreflight } from './preflight-activity.ts'
 import type { RunSession } from './run-session.ts'
 import { Turns } from './turns.ts'
+import type { Values } from '../../dsl/util/json.ts'
 import { shortened } from '../../dsl/util/text.ts'
 import { auditWaitMs } from '../../dsl/util/outage.ts'
 import { hasChange } from '../contract/old-histories.ts'
@@ -111,6 +112,10 @@ export class TemporalPorts implements Ports {
     if (commandsIn(message, run.cluster).length === 0 || !hasChange('named-commands-are-checked'))
       return undefined
     return this.#counted(() => runCommandCheck({ run, message }))
+  }
+
+  reach(path: string, values: () => Values): void {
+    this.#session.scopes.reach(path, values)
   }
 
   call(call: ActionCall): Promise<Json> {
