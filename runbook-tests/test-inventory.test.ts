@@ -31,9 +31,9 @@ outputs: { ports: '\${{ steps.given.ports }}', owner: '\${{ inventory.clusters.d
 
 const inventory = `inventory:
   hosts:
-    w1: { labels: { zone: a }, vars: { port: 80 } }
+    w1: { labels: { zone: a } }
     w2: { labels: { zone: b }, vars: { port: 81 } }
-  groups: { web: [w2, w1], more: [w3] }
+  groups: { web: { hosts: [w2, w1], vars: { port: 80 } }, more: [w3] }
   clusters: { demo: { vars: { owner: ada } } }
 `
 

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { describeConflict, hostsOfGroup, hostVariables } from '../dsl/inventory/group-variables.ts'
 import { clusterFacts, hostFacts, type InventoryFacts } from '../dsl/inventory/inventory-facts.ts'
 import { inventorySchema } from '../dsl/inventory/inventory-schema.ts'
 import { keepInventory } from '../dsl/inventory/kept-inventory.ts'
@@ -37,7 +38,11 @@ type Start =
 /** Validates a test's inputs and merges the file-level and test-level inventories, trimmed as for a real run. */
 export function startOfTest(program: Program, given: unknown, inventories: readonly TestInventory[]): Start {
   const written = inventories.filter((one) => one !== undefined)
-  const facts = written.length === 0 ? undefined : factsOf(written)
+  const { facts, conflict } = written.length === 0 ? {} : factsOf(written)
+  if (conflict) {
+    const { message, hint } = describeConflict(conflict)
+    return { message: `The inventory is invalid. ${message} ${hint}`, lacksHosts: false }
+  }
   const checked = checkInputs(program.inputs, given, undefined, facts ?? hostsNamedIn(program, given))
   if (!checked.ok)
     return {
@@ -54,14 +59,15 @@ export function startOfTest(program: Program, given: unknown, inventories: reado
   return { inputs: checked.value, ...(kept.inventory && { inventory: kept.inventory }) }
 }
 
-function factsOf(written: readonly NonNullable<TestInventory>[]): InventoryFacts {
+function factsOf(written: readonly NonNullable<TestInventory>[]) {
   const all = written.reduce((before, one) => ({
     hosts: { ...before.hosts, ...one.hosts },
     groups: { ...before.groups, ...one.groups },
     clusters: { ...before.clusters, ...one.clusters },
   }))
+  const lists = mapValues(all.groups, hostsOfGroup)
   const named = [
-    ...Object.values(all.groups),
+    ...Object.values(lists),
     ...Object.values(all.clusters).map(({ members = {}, spares = [] }) => [
       ...Object.values(members),
       ...spares,
@@ -71,11 +77,13 @@ function factsOf(written: readonly NonNullable<TestInventory>[]): InventoryFacts
     ...Object.fromEntries(named.flat().map((name) => [name, {}])),
     ...all.hosts,
   }
-  return {
-    hosts: mapValues(every, hostFacts),
-    groups: all.groups,
+  const { byHost, conflicts } = hostVariables({ hosts: every, groups: all.groups })
+  const facts: InventoryFacts = {
+    hosts: mapValues(every, (one, name) => hostFacts({ ...one, vars: byHost.get(name) })),
+    groups: lists,
     clusters: mapValues(all.clusters, clusterFacts),
   }
+  return { facts, conflict: conflicts[0] }
 }
 
 /** Without an inventory, treats each plain name in a `hosts` input as a host. */

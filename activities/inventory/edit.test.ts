@@ -21,7 +21,7 @@ hosts:
   h3: { address: 10.0.0.3 }
   h4: { address: 10.0.0.4 }
   h5: { address: 10.0.0.5 }
-groups: { all: [h1, h2, h3] } # stays
+groups: { all: [h1, h2, h3], old: { hosts: [h1], vars: { members: [h1] } } } # stays
 `,
   'prod.yaml': `inventory: 1
 clusters:

@@ -1,7 +1,13 @@
 import { isAddress } from '../util/address.ts'
 import { backupComplaints, type BackupSource } from './backup-settings.ts'
 import type { JoinedParts } from './inventory-parts.ts'
-import type { ClusterSource, InventorySource } from './inventory-schema.ts'
+import { describeConflict, hostsOfGroup, hostVariables } from './group-variables.ts'
+import {
+  type ClusterSource,
+  type GroupSource,
+  type InventorySource,
+  maxVarsLength,
+} from './inventory-schema.ts'
 import { suggest } from '../util/near.ts'
 import type { Problem } from '../yaml/problem.ts'
 import { problemAt, type ProblemDetails } from '../yaml/source.ts'
@@ -22,7 +28,8 @@ export function checkInventory({ content: inventory, fileAt }: JoinedParts): rea
     if (!isAddress(address)) complain(check, ['hosts', name, 'address'], wrongAddress(address))
   checkVia(check)
   checkTransport(check)
-  for (const [name, hosts] of Object.entries(inventory.groups)) checkGroup(check, name, hosts)
+  for (const [name, group] of Object.entries(inventory.groups)) checkGroup(check, name, group)
+  checkVariables(check)
   for (const [name, cluster] of Object.entries(inventory.clusters)) checkCluster(check, name, cluster)
   for (const section of sections)
     section.check(inventory, {
@@ -117,20 +124,48 @@ function circles(from: string, viaOf: (name: string) => string | undefined): boo
 
 const onlyHosts = 'A group can only contain hosts, not other groups.'
 
-function checkGroup(check: Check, name: string, hosts: readonly string[]): void {
+function checkGroup(check: Check, name: string, group: GroupSource): void {
   const { inventory } = check
   if (Object.hasOwn(inventory.hosts, name)) {
     const message = `"${name}" is already the name of a host, which would make selections ambiguous. Rename the group.`
     complainAtKey(check, ['groups', name], { code: 'NAME_TAKEN', message })
   }
   const seen = new Set<string>()
-  hosts.forEach((host, index) => {
-    const path = ['groups', name, index]
+  hostsOfGroup(group).forEach((host, index) => {
+    const path = ['groups', name, ...(Array.isArray(group) ? [] : ['hosts']), index]
     if (seen.has(host))
       complain(check, path, { code: 'HOST_TWICE', message: `The group already lists "${host}".` })
     else checkHost(check, path, host, Object.hasOwn(inventory.groups, host) ? onlyHosts : undefined)
     seen.add(host)
   })
+  if (Array.isArray(group)) return
+  group.overrides?.forEach((other, index) => {
+    if (Object.hasOwn(inventory.groups, other)) return
+    const hint = suggest(other, Object.keys(inventory.groups))
+    const message = `Unknown group "${other}".`
+    complain(check, ['groups', name, 'overrides', index], { code: 'WRONG_VALUE', message, hint })
+  })
+}
+
+function checkVariables(check: Check): void {
+  const { byHost, conflicts } = hostVariables(check.inventory)
+  // Many hosts usually share a conflict, and one example is enough.
+  const reported = new Set<string>()
+  for (const conflict of conflicts) {
+    const { variable, groups } = conflict
+    const key = [variable, ...groups].join(' ')
+    if (reported.has(key)) continue
+    reported.add(key)
+    const path = ['groups', groups.at(-1) ?? '', 'vars', variable]
+    complainAtKey(check, path, { code: 'VARIABLE_CONFLICT', ...describeConflict(conflict) })
+  }
+  for (const [host, vars] of byHost)
+    if (JSON.stringify(vars).length > maxVarsLength)
+      complainAtKey(check, ['hosts', host], {
+        code: 'WRONG_VALUE',
+        message: `With those of its groups and the defaults, the variables of "${host}" exceed ${maxVarsLength} characters as JSON.`,
+        hint: 'Move long values into files, or into the runbook that uses them.',
+      })
 }
 
 function checkCluster(check: Check, name: string, cluster: ClusterSource): void {

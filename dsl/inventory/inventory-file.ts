@@ -1,6 +1,7 @@
 import { parseBytes } from '../util/duration.ts'
 import { bareAddress } from '../util/address.ts'
 import { checkInventory } from './check-inventory.ts'
+import { hostsOfGroup, hostVariables } from './group-variables.ts'
 import { type InventoryText, type JoinedParts, joinParts } from './inventory-parts.ts'
 import type { ClusterSource, HostSource, InventorySource, SshSource } from './inventory-schema.ts'
 import { backupFrom, type Resolve, withPath } from './backup-settings.ts'
@@ -61,13 +62,15 @@ function inventoryFrom(file: string, source: InventorySource, directories: Direc
   const resolve: Resolve = (path) => absolutePath(path, directories)
   const timed = Object.values(source.clusters).filter(({ timeouts }) => timeouts)
   const clustersOf = (host: string) => timed.filter((cluster) => hostsIn(cluster).includes(host))
+  const { byHost } = hostVariables(source)
   return {
     file,
     hosts: mapValues(source.hosts, (host, name) => ({
       ...hostFrom(source, name, host, resolve),
+      ...defined({ vars: byHost.get(name) }),
       ...withTimeouts(source, clustersOf(name)),
     })),
-    ...(Object.keys(source.groups).length > 0 && { groups: source.groups }),
+    ...(Object.keys(source.groups).length > 0 && { groups: mapValues(source.groups, hostsOfGroup) }),
     clusters: mapValues(source.clusters, (cluster, name) => clusterFrom(source, name, cluster, resolve)),
   }
 }

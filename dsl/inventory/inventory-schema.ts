@@ -16,21 +16,36 @@ export const named = z
 const labels = z.record(named, named)
 
 /** The maximum size of `vars`. An action receives all host and cluster variables in one environment variable. */
-const maxVarsLength = 16_384
+export const maxVarsLength = 16_384
+
+/** Matches a valid variable name. */
+export const validVariable = /^[A-Za-z_]\w*$/
 
 const vars = z
   .record(
-    z.string().regex(/^[A-Za-z_]\w*$/, {
+    z.string().regex(validVariable, {
       error: 'A variable name can contain only letters, digits and "_", and cannot start with a digit.',
     }),
     z.unknown().pipe(z.json()),
   )
   .refine((values) => JSON.stringify(values).length <= maxVarsLength, {
-    error: `The variables of a host or cluster cannot exceed ${maxVarsLength} characters as JSON.`,
+    error: `The variables of a host, group or cluster cannot exceed ${maxVarsLength} characters as JSON.`,
   })
   .describe(
     'Custom values for expressions and custom actions. They are stored in runs and the audit log, so use env:NAME or file:PATH for secrets.',
   )
+
+const group = z.union([
+  z.array(z.string()),
+  z.strictObject({
+    hosts: z.array(z.string()).describe('The hosts of the group.'),
+    vars: vars.describe('Variables for each host of the group that does not set them itself.').optional(),
+    overrides: z
+      .array(z.string())
+      .describe("The groups whose values give way to this group's, on hosts that are in both.")
+      .optional(),
+  }),
+])
 
 /** Matches a secret reference. */
 export const secretReference = /^(env|file):.+/
@@ -108,6 +123,9 @@ export const inventorySchema = z.strictObject({
       workDir: absolute
         .describe('The directory for jobs and backups on each host. Default: /var/lib/quorate.')
         .optional(),
+      vars: vars
+        .describe('Variables for each host, unless the host or one of its groups sets them.')
+        .optional(),
       ...sectionKeys.shared,
       timeouts,
     })
@@ -130,8 +148,10 @@ export const inventorySchema = z.strictObject({
     .describe('All hosts, by the names that runbooks use.')
     .default({}),
   groups: z
-    .record(named, z.array(z.string()))
-    .describe('Lists of hosts, by the names that inputs and expressions use.')
+    .record(named, group)
+    .describe(
+      'Groups of hosts, by the names that inputs and expressions use. Each is a list of hosts, or a map with "hosts" and "vars".',
+    )
     .default({}),
   clusters: z
     .record(
@@ -188,5 +208,6 @@ export const inventorySchema = z.strictObject({
 
 export type InventorySource = z.output<typeof inventorySchema>
 export type SshSource = z.output<typeof ssh>
+export type GroupSource = z.output<typeof group>
 export type HostSource = InventorySource['hosts'][string]
 export type ClusterSource = InventorySource['clusters'][string]

@@ -73,6 +73,8 @@ export const codes = {
     'A `${{` has no closing `}}`, the braces contain no expression, or templates are not evaluated in this position. As a warning, this code means that a string contains `{{ name }}` or `${name}`, which is not substituted.',
   UNKNOWN_HOST: 'The inventory has no host with this name.',
   HOST_TWICE: 'The cluster or group lists the host twice. A host can run only one member of each cluster.',
+  VARIABLE_CONFLICT:
+    'Groups of the same host set a variable to different values, and neither the host nor `overrides` decides between them.',
   SPARE_IS_MEMBER: 'The spare host already runs a member of the same cluster.',
   SAME_ENDPOINT:
     'The same address and port are used twice, either by members or spares of one cluster or by members of different clusters. Clusters are allowed to share a spare.',
