@@ -28,6 +28,7 @@ test.each([
   [script('ls | head\ndump | gzip', ', stopOnError: false'), ''],
   [script('#!/usr/bin/env python3\nprint(1)'), 'WRONG_VALUE'],
   [action, ''],
+  [action.replace('a; b', "[ps, '|', grep, a]"), 'SHELL_SYNTAX'],
   [action.replace('a; b', '"#!/usr/bin/perl\\nprint 1"'), 'WRONG_VALUE'],
   [badPattern, 'PATTERN'],
   ['roles: { lead: [“ada”] }', 'REWRITTEN'],

@@ -1,6 +1,6 @@
 import { compileSource } from './compile-expression.ts'
-import { fullName } from '../expression/check-expression.ts'
-import { complain, variablesOf, type ScopeContext, warn } from './compiler.ts'
+import { complain, type ScopeContext } from './compiler.ts'
+import { warnOfPlainText } from './plain-text.ts'
 import type { Json } from '../util/json.ts'
 import type { Expression, Template } from '../program/program.ts'
 import { rangeInside } from '../yaml/scalar-positions.ts'
@@ -89,24 +89,6 @@ function mapTemplate(context: ScopeContext, node: MapNode, name: string): Compil
   return { node, template, type, entries: new Map(entries) }
 }
 
-/**
- * Warns about `{{ host }}` and `${inputs.host}`, which Quorate treats as plain text. Warns only if the name is a known
- * value, because the placeholder may be meant for another program.
- */
-function warnOfOtherTemplate({ compiler, scope }: ScopeContext, node: ScalarNode, value: string): void {
-  if (!value.includes('{')) return
-  for (const { index, 0: start, 1: name, 2: root } of value.matchAll(
-    /(?<!\$)\{\{ *(\w+)|\$\{ *(inputs|vars|steps)\./g,
-  )) {
-    const variables = variablesOf(scope)
-    if (root === undefined && !Object.hasOwn(variables, name ?? '') && !fullName(name ?? '', variables))
-      continue
-    const range = rangeInside(compiler.source, node, { start: index, end: index + start.length })
-    const hint = `Write expressions as \${{ … }}. ${fullName(name ?? '', variables) ?? ''}`.trim()
-    return warn(compiler, range, { code: 'TEMPLATE', message: 'This is treated as plain text.', hint })
-  }
-}
-
 function isLiteral(template: Template): template is Extract<Template, { readonly kind: 'literal' }> {
   return template.kind === 'literal'
 }
@@ -118,7 +100,7 @@ function textTemplate(context: ScopeContext, node: ScalarNode, value: string): C
     complain(context.compiler, range, { code: 'TEMPLATE', message: split.message })
     return broken(node)
   }
-  warnOfOtherTemplate(context, node, value)
+  warnOfPlainText(context, node, value)
   const [only, ...others] = split.parts
   if (only === undefined || others.length > 0) return mixedTemplate(context, node, split.parts)
   if (only.kind === 'text') return literal(node, only.text)

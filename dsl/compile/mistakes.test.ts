@@ -78,6 +78,20 @@ test.each([
     'Warning: This is treated as plain text. Write expressions as ${{ … }}. Use inputs.cluster.',
   ],
   ['- set: { v: "${inputs.n}" }', 'Warning: This is treated as plain text.'],
+  ['- set: { v: inputs.n + 1 }', 'plain text. To evaluate it, write ${{ inputs.n + 1 }}.'],
+  ['- set: { v: inputs.cluster + 1 }', 'Warning: This is treated as plain text.'],
+  ['- set: { v: size(steps.look.returned) }', 'Warning: This is treated as plain text.'],
+  ['- set: { v: { deep: [run.id] } }', 'write ${{ run.id }}.'],
+  ['- notify: { message: steps.look.returned.trim() }', 'Warning: This is treated as plain text.'],
+  ['- forEach: [1, 2]\n  steps: [set: { v: item + 1 }]', 'write ${{ item + 1 }}.'],
+  [run('host: h1, run: [echo, inputs.cluster]'), 'write ${{ inputs.cluster }}.'],
+  [run("host: h1, run: [ps, aux, '|', grep, etcd]"), 'Warning: "|" is passed to ps as an argument'],
+  [run("host: h1, run: [curl, -s, '|', jq, .a, '|', head]"), '"|" is passed to curl'],
+  [run("host: h1, run: [echo, test, '|', my-tool]"), '"|" is passed to echo'],
+  [run('host: h1, run: [ps, aux | grep etcd]'), '"|" is passed to ps'],
+  [run("host: h1, run: [sync, '&&', reboot]"), '"&&" is passed to sync'],
+  [run("host: h1, run: [echo, a, '>', /tmp/a]"), '">" is passed to echo'],
+  [run("host: h1, run: [java, -version, '2>&1']"), '"2>&1" is passed to java'],
 ])('%s gets one message with the cure', (steps, cure) => {
   expect(said(runbook(steps))).toEqual([expect.stringContaining(cure)])
 })
@@ -95,6 +109,24 @@ test.each([
 test.each([
   '- set:\n    at: ${{ string(timestamp(run.startedAt)) }}',
   "- set: { format: '{{.Name}} {{ range }} ${HOME}', version: 3.5.10, quoted: '3.10', half: 0.5 } # fine",
+  '- set: { a: vars.yml, b: run.sh, c: inputs.conf, d: /etc/inputs.n, e: 1 + 1, f: steps, g: example.com }',
+  '- notify: { message: Set inputs.dry to continue }',
+  `- set: { a: "\${{ 'inputs.n' }}", b: "'inputs.n'" }`,
+  '- forEach: [1, 2]\n  as: member\n  steps: [set: { a: member, b: member-1, c: member.txt, d: member (old) }]',
+  ...[
+    "[cut, -d, '|', /etc/table]",
+    "[awk, -F, '|', '{ print $1 }']",
+    "[grep, -c, '|', file]",
+    "[sudo, tr, '|', sort]",
+    "[psql, --field-separator, '|', db]",
+    "[expr, a, '>', b]",
+    "[ssh, h2, ps, '|', grep, etcd]",
+    "[find, ., -exec, rm, '{}', ';']",
+    '[jq, .a | sort, file]',
+    '[sh, -c, ps | grep etcd]',
+    "[logger, 'a | grep b']",
+    `[my-tool, '\${{ "|" }}', file]`,
+  ].map((list) => run(`host: h1, run: ${list}`)),
 ])('%s gets none', (steps) => expect(said(runbook(steps))).toEqual([]))
 
 test('a forEach takes a list in YAML', () => {

@@ -1,6 +1,7 @@
 import type { Problem } from '../yaml/problem.ts'
 import { problemAt, type Source } from '../yaml/source.ts'
 import { entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
+import { shellSyntaxIn } from './shell-syntax.ts'
 
 /** How the commands that users write are read: which are shell scripts, and what stops them. */
 
@@ -88,10 +89,11 @@ interface ScriptProblems {
   readonly warnings: readonly Problem[]
 }
 
-/** Checks the script under a key of a map. */
+/** Checks the script or list of arguments under a key of a map. */
 export function scriptProblems(source: Source, map: YamlNode | undefined, key: string): ScriptProblems {
   const [entry, text] = [entryOf(map, key), stringIn(map, key)]
-  if (entry === undefined || text === undefined) return { errors: [], warnings: [] }
+  if (entry === undefined || text === undefined)
+    return { errors: [], warnings: shellSyntaxIn(source, entry?.value) }
   const interpreter = foreignInterpreter(text)
   if (interpreter !== undefined) {
     const message = `A script runs with sh or bash, not with ${interpreter}.`

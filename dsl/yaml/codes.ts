@@ -34,6 +34,8 @@ export const codes = {
     'Warning: neither `rescue` nor `onFailure: continue` applies when a user rejects an `approve` or `manual` step. For optional steps, use `ask` with `type: boolean` and check its `answer` in their `if`. For optional manual work, use `skippable: true`.',
   PIPELINE:
     'Warning: `| head`, `| grep -q` and `yes |` cut off the command that writes to the pipe. In a script that has one of them, only the last command of each pipeline can therefore stop the script. Use `| sed -n 1p` and `| grep … >/dev/null`, which read all of their input.',
+  SHELL_SYNTAX:
+    'Warning: a list of arguments contains `|`, `&&` or a redirection. A list runs without a shell, so the program receives the operator as an argument. Write a script instead. If the program does expect that argument, write it as `${{ "|" }}`.',
   LITERAL:
     'Warning: the value is compared literally, but it looks like a list of names or a regular expression. Separate list items with commas. In the `match` of an alert rule, only `*` is special; write one rule for each alternative.',
   INTERNAL:
@@ -70,7 +72,7 @@ export const codes = {
   PATTERN:
     "A pattern for `matches`, or an input's `pattern`, must be a literal that can be matched in linear time: at most 200 characters, no backreferences, no lookarounds, and no repetition counts that multiply into the thousands.",
   TEMPLATE:
-    'A `${{` has no closing `}}`, the braces contain no expression, or templates are not evaluated in this position. As a warning, this code means that a string contains `{{ name }}` or `${name}`, which is not substituted.',
+    'A `${{` has no closing `}}`, the braces contain no expression, or templates are not evaluated in this position. As a warning, this code means that a string contains `{{ name }}` or `${name}`, which is not substituted, or that it is an expression without `${{ }}`, such as `inputs.n + 1`.',
   UNKNOWN_HOST: 'The inventory has no host with this name.',
   HOST_TWICE: 'The cluster or group lists the host twice. A host can run only one member of each cluster.',
   VARIABLE_CONFLICT:
