@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { quorate as inProcess } from '../test/support/command.ts'
@@ -143,6 +143,22 @@ describe('the reference', () => {
     const [, link = ''] = /^Generated from \[[^\]]+\]\(([^)]+)\) by `quorate docs`/m.exec(page) ?? []
     expect(resolve(out(), 'runbooks', link)).toBe(at('mine', 'my-own.yaml'))
     expect(readFileSync(join(out(), 'actions.md'), 'utf8')).toContain('\n## service.stop\n')
+  })
+
+  test('is not written for the name of a page, nor for a directory without runbooks', async () => {
+    await quorate('new', 'action', 'my.check', '--out', at('repository', 'actions'))
+    mkdirSync(at('repository', 'notes'))
+    const docs = (name: string) =>
+      spawnSync(process.execPath, [join(root, 'cli', 'bootstrap.mjs'), 'docs', name], {
+        cwd: at('repository'),
+        encoding: 'utf8',
+      })
+    expect(docs('actions')).toMatchObject({
+      status: 0,
+      stdout: expect.stringContaining('## host.run.change'),
+    })
+    expect(docs('notes')).toMatchObject({ status: 2, stderr: expect.stringContaining('No manual page') })
+    expect(readdirSync(at('repository')).toSorted()).toEqual(['actions', 'notes'])
   })
 
   test('is written anew, but never over a page that somebody else wrote', async () => {

@@ -15,6 +15,7 @@ export const docs: Command = {
   usage: '[PAGE] | [DIRECTORY ...] [--out DIR]',
   summary: 'print a manual page, or generate a reference for all actions and runbooks',
   details: `PAGE is a manual page, such as recover (default: the index), or the name of a built-in runbook. With a DIRECTORY or --out, the command generates the reference.
+For a directory with the name of a page, write ./NAME or add --out.
 The pages are Markdown with Mermaid diagrams. They cover the built-in runbooks, those in QUORATE_RUNBOOKS and those in
 the given directories. Only previously generated pages are overwritten.`,
   flags: {
@@ -22,14 +23,7 @@ the given directories. Only previously generated pages are overwritten.`,
   },
   positionals: { min: 0, max: Infinity },
   async run({ positionals, flags, terminal, environment, print }) {
-    const [page = flags.text('out') === undefined ? 'index' : '', another] = positionals
-    const { filesIn } = await import('../files/files-in.ts')
-    const hasRunbooks = positionals.length > 0 && existsSync(page) && filesIn(page, /\.ya?ml$/i)?.length !== 0
-    const isPage =
-      another === undefined &&
-      !hasRunbooks &&
-      (!existsSync(page) || !page.includes('/') || page.endsWith('.md'))
-    const file = isPage ? manualPages().get(basename(page, '.md')) : undefined
+    const file = flags.text('out') === undefined ? await pageMeant(positionals) : undefined
     if (file !== undefined) {
       const text = readFileSync(file, 'utf8').trimEnd()
       return print({ file, text }, text)
@@ -38,9 +32,7 @@ the given directories. Only previously generated pages are overwritten.`,
     const { referencePages } = await import('../../views/pages/reference.ts')
     for (const directory of positionals)
       if (!existsSync(directory))
-        throw new UsageError(
-          `No directory or manual page named ${directory}. ${suggest(directory, [...manualPages().keys()]) ?? ''}`.trim(),
-        )
+        throw new UsageError(`Directory ${directory} not found. Nothing was written.`)
     const found = await loadLocalRunbooks(environment, positionals)
     const out = flags.text('out') ?? 'runbook-docs'
     const pages = referencePages({
@@ -64,6 +56,22 @@ the given directories. Only previously generated pages are overwritten.`,
     else terminal.out(`${written.length} pages written. Start with ${join(out, 'runbooks', 'README.md')}.`)
     return problems.length === 0 ? exitCodes.done : exitCodes.failed
   },
+}
+
+/**
+ * Returns the file of the page that the arguments name, or undefined if they name directories. A directory with the name
+ * of a page, such as `actions`, must not turn a request to read into one that writes. Throws `UsageError`.
+ */
+async function pageMeant([name = 'index', another]: readonly string[]): Promise<string | undefined> {
+  if (another !== undefined) return undefined
+  const isPath = name.includes('/') && !name.endsWith('.md') && existsSync(name)
+  const file = isPath ? undefined : manualPages().get(basename(name, '.md'))
+  if (file !== undefined) return file
+  const { filesIn } = await import('../files/files-in.ts')
+  if (isPath || (existsSync(name) && filesIn(name, /\.ya?ml$/i)?.length !== 0)) return undefined
+  throw new UsageError(
+    `No manual page or directory with runbooks is named ${name}. ${suggest(name, [...manualPages().keys()]) ?? ''}`.trim(),
+  )
 }
 
 /** Maps manual page names to their files. */
