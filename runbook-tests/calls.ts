@@ -1,7 +1,8 @@
 import { isRecord, recordOf } from '../dsl/util/json.ts'
 import type { ActionCall } from '../workflows/contract/ports.ts'
 import { matchesStep } from './step-names.ts'
-import { shortened } from '../dsl/util/text.ts'
+import { countOf, firstLines, shortened } from '../dsl/util/text.ts'
+import { isPartialText, partialTextMisses, textIn } from './partial-text.ts'
 
 /** A call that a test expects: an action or step name, and a subset of the arguments. */
 export interface ExpectedCall {
@@ -15,12 +16,19 @@ export function expectedCall(item: unknown): ExpectedCall {
   return { name, with: recordOf(args) }
 }
 
-export function isCall({ name, with: args }: ExpectedCall, call: ActionCall): boolean {
-  return (name === call.action || matchesStep(name, call.step)) && contains(call.with, args)
-}
+export const hasName = ({ name }: ExpectedCall, call: ActionCall): boolean =>
+  name === call.action || matchesStep(name, call.step)
 
-/** True if `actual` contains `expected`. A map can have extra keys; lists and other values must be equal. */
+export const isCall = (expected: ExpectedCall, call: ActionCall): boolean =>
+  hasName(expected, call) && contains(call.with, expected.with)
+
+/**
+ * True if `actual` contains `expected`. A map can have extra keys, and parts of a text can be expected. Lists and other
+ * values must be equal.
+ */
 export function contains(actual: unknown, expected: unknown): boolean {
+  const text = isPartialText(expected) ? textIn(actual) : undefined
+  if (text !== undefined) return partialTextMisses(expected, text).length === 0
   if (isRecord(expected)) {
     return (
       isRecord(actual) &&
@@ -37,6 +45,23 @@ export function contains(actual: unknown, expected: unknown): boolean {
     )
   }
   return actual === expected
+}
+
+/** Explains each text in `actual` whose expected parts differ, and shows it. `flow` would cut it short. */
+export function textDifferences(actual: unknown, expected: unknown, path: string): readonly string[] {
+  const text = isPartialText(expected) ? textIn(actual) : undefined
+  if (text === undefined) {
+    const fields = Array.isArray(actual) ? Object.fromEntries(actual.entries()) : recordOf(actual)
+    return Object.entries(typeof expected === 'object' ? (expected ?? {}) : {}).flatMap(([key, value]) =>
+      textDifferences(fields[key], value, `${path}.${key}`),
+    )
+  }
+  const misses = partialTextMisses(expected, text).map((miss) => `${path} ${miss}`)
+  const lines = text.trimEnd().split('\n')
+  const shown = lines.map((line) => `  | ${shortened(line, 160)}`)
+  return misses.length === 0
+    ? []
+    : [...misses, ...firstLines(shown, 40, (rest) => `  … ${countOf(rest, 'more line')}`)]
 }
 
 export const expectedText = ({ name, with: args }: ExpectedCall): string =>

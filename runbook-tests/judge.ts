@@ -4,8 +4,18 @@ import { listed } from '../dsl/util/near.ts'
 import type { Place, Program } from '../dsl/program/program.ts'
 import { placeAt } from '../dsl/yaml/source.ts'
 import { childOf } from '../dsl/yaml/yaml-node.ts'
-import type { Waiting } from '../workflows/contract/ports.ts'
-import { callText, contains, expectedCall, expectedText, flow, isCall } from './calls.ts'
+import type { ActionCall, Waiting } from '../workflows/contract/ports.ts'
+import {
+  callText,
+  contains,
+  type ExpectedCall,
+  expectedCall,
+  expectedText,
+  flow,
+  hasName,
+  isCall,
+  textDifferences,
+} from './calls.ts'
 import { diff } from './diff.ts'
 import { waitingMessage, type PlayedRun } from './play.ts'
 import type { Test, TestFile } from './read-tests.ts'
@@ -97,8 +107,22 @@ function messageDiff(expected: string | undefined, { message }: PlayedRun): read
   ]
 }
 
-const callsDiff = (items: readonly unknown[], calls: PlayedRun['calls']): readonly string[] =>
-  diff(items.map(expectedCall), calls, { matches: isCall, expectedText, actualText: callText })
+function callsDiff(items: readonly unknown[], calls: PlayedRun['calls']): readonly string[] {
+  const expected = items.map(expectedCall)
+  const lines = diff(expected, calls, { matches: isCall, expectedText, actualText: callText })
+  const missing = lines.length > 0 && expected.find((wanted) => !calls.some((call) => isCall(wanted, call)))
+  return missing ? [...lines, ...closestTexts(missing, calls)] : lines
+}
+
+/** Explains the texts of the call that differs from the expected one in the fewest arguments. */
+function closestTexts(wanted: ExpectedCall, calls: PlayedRun['calls']): readonly string[] {
+  const distance = (call: ActionCall) =>
+    Object.entries(wanted.with).filter(([name, value]) => !contains(call.with[name], value)).length
+  const [closest] = calls
+    .filter((call) => hasName(wanted, call))
+    .toSorted((a, b) => distance(a) - distance(b))
+  return closest ? textDifferences(closest.with, wanted.with, `${closest.step}: with`) : []
+}
 
 function includesDiff(items: readonly unknown[], { calls }: PlayedRun): readonly string[] {
   let from = 0
@@ -109,6 +133,7 @@ function includesDiff(items: readonly unknown[], { calls }: PlayedRun): readonly
       const after = before === undefined ? '' : ` after ${callText(before)}`
       return [
         `${expectedText(wanted)} was not called${after}`,
+        ...closestTexts(wanted, calls.slice(from)),
         'all calls:',
         ...calls.map((call) => `  ${callText(call)}`),
       ]
@@ -197,5 +222,8 @@ function outputsDiff(
     return ['there are no outputs because the run did not succeed']
   return Object.entries(expected)
     .filter(([name, value]) => !contains(outputs[name], value))
-    .map(([name, value]) => `${name}: expected ${flow(value)}, but got ${flow(outputs[name])}`)
+    .flatMap(([name, value]) => [
+      `${name}: expected ${flow(value)}, but got ${flow(outputs[name])}`,
+      ...textDifferences(outputs[name], value, name),
+    ])
 }

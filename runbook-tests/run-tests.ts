@@ -6,6 +6,7 @@ import { judge, type UnmetExpectation } from './judge.ts'
 import { play, type PlayedRun } from './play.ts'
 import type { Test, TestFile } from './read-tests.ts'
 import type { CompleteOutput, ScriptedDecision } from './scripted-ports.ts'
+import { withStubbedCalls } from './stubbed-calls.ts'
 import { decisionDetails, isDetail } from './test-schema.ts'
 
 export interface TestResult {
@@ -25,8 +26,9 @@ export async function runTest(
   program: Program,
   complete: CompleteOutput,
 ): Promise<TestResult> {
-  const run = await playTest(file, test, program, complete)
-  const misses = judge(file, test, program, run)
+  const stubbed = withStubbedCalls(program, Object.keys({ ...file.given, ...test.given }), complete)
+  const run = await playTest(file, test, stubbed.program, stubbed.complete)
+  const misses = judge(file, test, stubbed.program, run)
   const hint = misses.length === 0 ? undefined : missingFieldHint(run)
   return { name: test.name, misses, ...(hint !== undefined && { hint }) }
 }

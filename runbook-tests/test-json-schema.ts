@@ -1,7 +1,8 @@
 import type { z } from 'zod'
 import type { ActionSpec, Catalogue, JsonSchema } from '../dsl/program/action-spec.ts'
-import { recordOf, mapValues } from '../dsl/util/json.ts'
+import { defined, isRecord, recordOf, mapValues } from '../dsl/util/json.ts'
 import { partial } from './partial-schema.ts'
+import { partialTextSchema } from './partial-text.ts'
 import {
   caseSchema,
   decisionDetails,
@@ -28,9 +29,12 @@ export function testJsonSchema(catalogue: Catalogue): JsonSchema {
       ...mapValues(failures, (description) => ({ type: 'string', description })),
       decision: decisionSchema(),
       wait: nested(waitSchema),
+      partialText: nested(partialTextSchema),
       call: callSchema(actions),
       ...Object.fromEntries(actions.map((action) => [`gives.${action.name}`, answerSchema(action)])),
-      ...Object.fromEntries(actions.map((action) => [`with.${action.name}`, partial(action.input)])),
+      ...Object.fromEntries(
+        actions.map((action) => [`with.${action.name}`, expectable(partial(action.input))]),
+      ),
     },
   }
 }
@@ -80,6 +84,22 @@ function decisionSchema(): JsonSchema {
   const said = recordOf(fromZod(decisionDetails)['properties'])
   const properties = { ...Object.fromEntries(words), ...said }
   return { anyOf: [{ enum: decisionKinds }, { type: 'object', properties, additionalProperties: false }] }
+}
+
+/** Also allows a partial text for each text and list of texts in a schema. */
+function expectable(schema: JsonSchema): JsonSchema {
+  const { type, description, properties, additionalProperties: others, items, anyOf } = schema
+  const inner = (part: unknown) => expectable(recordOf(part))
+  if (Array.isArray(anyOf)) return { ...schema, anyOf: anyOf.map(inner) }
+  const deep: JsonSchema = {
+    ...schema,
+    ...(isRecord(properties) && { properties: mapValues(properties, inner) }),
+    ...(isRecord(others) && { additionalProperties: inner(others) }),
+    ...(isRecord(items) && { items: inner(items) }),
+  }
+  if (type !== 'string' && recordOf(items)['type'] !== 'string') return deep
+  const { description: _shownOnce, ...exact } = deep
+  return { ...defined({ description }), anyOf: [exact, reference('partialText')] }
 }
 
 function callSchema(actions: readonly ActionSpec[]): JsonSchema {

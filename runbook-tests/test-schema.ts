@@ -54,7 +54,7 @@ export const failureWords = ['fails', 'refused', 'unknown'] as const
 
 const inputsText = 'The inputs of the run. File-level inputs apply to all tests; a test can override them.'
 const givenText =
-  'Mock responses, keyed by action name or step ID. A response for a step takes precedence. A map is the response to every call. A list gives one response per call, and the last one repeats. To simulate a failure, use `fails`, `refused` or `unknown` with a message. A refusal can also have a `code`.'
+  'Mock responses, keyed by action name, called runbook or step ID. A response for a step takes precedence. A map is the response to every call. A list gives one response per call, and the last one repeats. To simulate a failure, use `fails`, `refused` or `unknown` with a message. A refusal can also have a `code`.'
 
 export const waitSchema = z.strictObject({
   at: text.describe('The step at which the run waits.'),
