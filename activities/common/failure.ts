@@ -1,3 +1,4 @@
+import type { ClusterStatus } from '../../dsl/inventory/member-status.ts'
 import type { GuardName } from '../../dsl/policy/guards.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
 import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
@@ -11,7 +12,7 @@ export class InputError extends Error {
 
 /** The source of a refusal: an engine guard, a precondition of the action, or another check. */
 type Refuser =
-  | { readonly guard: GuardName }
+  | { readonly guard: GuardName; readonly sight?: ClusterStatus | undefined }
   | { readonly precondition: string }
   | { readonly code: RefusalCode; readonly needs?: Harm }
 
@@ -26,6 +27,8 @@ export class RefusedError extends Error {
   readonly precondition: string | undefined
   /** If the action was refused for lack of approval: the impact, such as an outage, that must be approved. */
   readonly needs: Harm | undefined
+  /** The members as the guard saw them. The run shows them beside the refusal. */
+  readonly sight: ClusterStatus | undefined
 
   constructor(message: string, by: Refuser & ErrorOptions) {
     super(message, by)
@@ -33,6 +36,7 @@ export class RefusedError extends Error {
     this.guard = 'guard' in by ? by.guard : undefined
     this.precondition = 'precondition' in by ? by.precondition : undefined
     this.needs = 'code' in by ? by.needs : undefined
+    this.sight = 'guard' in by ? by.sight : undefined
   }
 }
 

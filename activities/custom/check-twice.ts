@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type MemberStatus, observedNow } from '../../dsl/inventory/member-status.ts'
 import { overrideRisk } from '../../dsl/policy/guards.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 import { RefusedError } from '../common/failure.ts'
@@ -8,6 +9,8 @@ interface Check {
   /** Describes the refused action in the error message: `etcd-1 on h1 was not taken out of service`. */
   readonly what: string
   readonly refusals: readonly Refusal[]
+  /** The members on which the refusals are based. */
+  readonly members: readonly MemberStatus[]
 }
 
 /**
@@ -26,10 +29,17 @@ export async function checkTwice(
 const retryMs = 2000
 
 /** Throws the first refusal that has not been overridden. If there is none, returns the overridden refusals. */
-function applyOverrides({ overrides = [] }: ActionContext, { what, refusals }: Check): readonly Refusal[] {
+function applyOverrides(
+  { overrides = [] }: ActionContext,
+  { what, refusals, members }: Check,
+): readonly Refusal[] {
   const remaining = refusals.find(
     ({ guard }) => overrideRisk(guard) === undefined || !overrides.some((one) => one.guard === guard),
   )
-  if (remaining) throw new RefusedError(`${what}: ${remaining.why}`, { guard: remaining.guard })
+  if (remaining)
+    throw new RefusedError(`${what}: ${remaining.why}`, {
+      guard: remaining.guard,
+      sight: observedNow(members),
+    })
   return refusals
 }

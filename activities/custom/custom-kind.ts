@@ -1,7 +1,7 @@
 import { asText } from '../../dsl/expression/expression.ts'
 import { type CustomKind, requiredInputs } from '../../dsl/compile/own-kind.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
-import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
+import { type MemberStatus, observedNow } from '../../dsl/inventory/member-status.ts'
 import { standingUnder } from '../../dsl/inventory/safety-rule.ts'
 import { timeoutsOf } from '../../dsl/inventory/timeouts.ts'
 import { recordOf } from '../../dsl/util/json.ts'
@@ -53,6 +53,7 @@ export function kindFrom(kind: CustomKind, actions: ReadonlyMap<string, Action>)
         const matters = listed ? serves !== 'no' : serves === 'yes'
         return {
           what: `${listed?.name ?? title} on ${host} was not taken out of service`,
+          members: seen,
           refusals: [
             ...refusalsByRule(rule, seen, host),
             ...(matters ? await ownWord(context, spare, place, serves) : []),
@@ -68,10 +69,11 @@ export function kindFrom(kind: CustomKind, actions: ReadonlyMap<string, Action>)
         if (standingUnder(rule, seen).margin >= 0)
           throw new RefusedError(
             `${name} has not lost quorum: ${well.join(', ')} ${well.length === 1 ? 'is' : 'are'} healthy. Nothing was changed.`,
-            { guard: 'living' },
+            { guard: 'living', sight: observedNow(seen) },
           )
         return {
           what: `Could not determine whether ${name} has lost quorum`,
+          members: seen,
           refusals: refusalsOfRecovery(rule, seen),
         }
       }),

@@ -60,6 +60,10 @@ export function membersIn(output: unknown): readonly MemberStatus[] | undefined 
   return members.every(isMemberStatus) ? members.map(onlyStatus) : undefined
 }
 
+/** Returns the status of members that have just been observed. */
+export const observedNow = (members: readonly MemberStatus[]): ClusterStatus | undefined =>
+  clusterStatusIn({ atMs: Date.now(), members })
+
 /** Extracts the members from heartbeat details, if present. */
 export function clusterStatusIn(details: unknown): ClusterStatus | undefined {
   const { atMs } = recordOf(details)

@@ -382,6 +382,15 @@ describe('a runbook', () => {
     expect(await countLive()).toBe(3)
   })
 
+  test('for another system shows the members as the guard saw them', async () => {
+    const unwell = join(own, 'unwell-h1')
+    writeFileSync(unwell, '')
+    const run = await begin('site-stop', { cluster: 'site', host: 'h2' })
+    await failureMessage(run)
+    rmSync(unwell)
+    expect((await run.status()).sight?.members.map(({ healthy }) => healthy)).toEqual([false, true, true])
+  })
+
   campaignTest('that stops members in a rollback is refused like any other step', async () => {
     const run = await begin('stop-as-undo')
     expect(await waitingOf(run)).toMatchObject({
@@ -393,9 +402,10 @@ describe('a runbook', () => {
   })
 
   test('that uses `alone: true` for one of three members is refused', async () => {
-    expect(await failureMessage(await begin('stop-alone'))).toMatch(
-      /etcd-2 on h2 was not taken out of service/,
-    )
+    const run = await begin('stop-alone')
+    expect(await failureMessage(run)).toMatch(/etcd-2 on h2 was not taken out of service/)
+    const { sight } = await run.status()
+    expect(sight?.members.filter(({ healthy }) => !healthy)).toMatchObject([{ name: 'etcd-1' }])
     expect(await countLive()).toBe(2)
   })
 

@@ -21,7 +21,7 @@ export function stepFailure({ cause }: ActivityFailure, isRead: boolean): StepFa
   return new StepFailure(kind, cause?.message ?? 'the activity failed without reporting a reason')
 }
 
-/** Returns the members as a gate last saw them before it timed out. */
+/** Returns the members as they were seen by the guard that refused, or by the gate that timed out. */
 export const lastSight = ({ cause }: ActivityFailure): ClusterStatus | undefined =>
   cause instanceof ApplicationFailure ? clusterStatusIn(cause.details?.[0]) : undefined
 

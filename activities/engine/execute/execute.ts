@@ -196,7 +196,7 @@ function toFailure(error: Classified, isOutage = false): ApplicationFailure {
         ...refusalFields(error),
         ...(error instanceof UnknownOutcomeError && error.code && { code: error.code }),
         ...(needs && { needs }),
-        ...(error instanceof GateTimeout && error.sight),
+        ...((error instanceof GateTimeout || error instanceof RefusedError) && error.sight),
       },
     ],
     cause: error,

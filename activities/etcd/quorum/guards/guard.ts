@@ -3,7 +3,7 @@ import type { ActionContext, Disruption, Pause, Removal, DataCopy } from '../../
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
 import type { GuardName } from '../../../../dsl/policy/guards.ts'
 import { checkTwice } from '../../../custom/check-twice.ts'
-import { reasonsText } from '../../../../dsl/inventory/member-status.ts'
+import { observedNow, reasonsText } from '../../../../dsl/inventory/member-status.ts'
 import type { Refusal } from '../../../engine/action/kind.ts'
 import { RefusedError } from '../../../common/failure.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
@@ -68,17 +68,19 @@ async function guardStop(context: ActionContext, stop: Disruption): Promise<read
       ? undefined
       : occupantName(seen, host, await withOwnerChecked(target, seen, occupant))
     const what = `${member ?? 'etcd'} on ${host} was not taken out of service`
+    const { members } = seen
     const foreign = whyForeign(seen, name, occupant, formerIdsOn(cluster, host))
     const isOwn = async () =>
       isOwnStray(cluster, seen, host, occupant) || isOwnSilentStray(target, seen, occupant)
     if (foreign !== undefined && !(await isOwn()))
-      return { what, refusals: refusal('identity', `${foreign} ${ifLeftOver}`) }
-    if (member === undefined) return { what, refusals: former ? [] : await refusalsOfUnnamed(target, seen) }
+      return { what, members, refusals: refusal('identity', `${foreign} ${ifLeftOver}`) }
+    if (member === undefined)
+      return { what, members, refusals: former ? [] : await refusalsOfUnnamed(target, seen) }
     const refusals = await withSecondLook(target, looked, member, (known) => [
       ...refusalsOfStop(full ? withoutNoSpace(known) : known, member, alone),
       ...refusalsOfData(name, looked, member),
     ])
-    return { what, refusals }
+    return { what, members, refusals }
   })
 }
 
@@ -177,6 +179,7 @@ function guardPause(context: ActionContext, { cluster: name, pauses }: Pause): P
     const looked = await inspectWithData(context, name, ['NOSPACE'])
     return {
       what: `${pauses.member} was not defragmented`,
+      members: looked.seen.members,
       refusals: [...refusalsOfPause(looked.seen, pauses), ...refusalsOfData(name, looked, pauses.member)],
     }
   })
@@ -207,6 +210,7 @@ function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Pr
     const scope = { context, cluster: clusterNamed(context.inventory, cluster) }
     return {
       what: `${removes.member} was not removed from ${cluster}`,
+      members: seen.members,
       refusals: await withSecondLook(scope, looked, member ?? '', (known) => [
         ...undecided(known),
         ...refusalsOfRemoval(known, removes),
@@ -243,11 +247,16 @@ export function guardDataCopy(
   return checkTwice(context, async () => {
     const { seen, held } = await inspectWithData(context, cluster, ['NOSPACE'])
     if (seen.clusterId === '' && seen.members.some(({ reachable }) => reachable))
-      return { what: `no data from ${cluster} was copied`, refusals: refusal('data', seen.quorumWhy) }
+      return {
+        what: `no data from ${cluster} was copied`,
+        members: seen.members,
+        refusals: refusal('data', seen.quorumWhy),
+      }
     const from = by === 'backup' || seen.leader === '' ? undefined : seen.leader
     const why = seen.voters === 1 ? undefined : whyNotCopyData(held, seen.quorum, from)
     return {
       what: by === 'backup' ? `no backup of ${cluster} was taken` : `no member was added to ${cluster}`,
+      members: seen.members,
       refusals: dataRefusal(cluster, why, wrongMembers(held, seen.quorum)),
     }
   })
@@ -288,6 +297,7 @@ export async function guardAddition(
   const unwell = seen.members.filter(({ id, healthy }) => id !== '' && !healthy).map(({ why }) => why)
   throw new RefusedError(`${member} was not added to ${cluster}: ${[why, ...unwell].join(' ')}`, {
     guard: 'membership',
+    sight: observedNow(seen.members),
   })
 }
 
@@ -300,7 +310,10 @@ export async function guardPromotion(
   const seats = countedMembers(seen.members).map((seat) => (seat.id === id ? { ...seat, alive: true } : seat))
   const why = undecided(seen)[0]?.why ?? whyNotPromote(seats, id)
   if (why !== undefined)
-    throw new RefusedError(`${member} was not promoted in ${cluster}: ${why}`, { guard: 'membership' })
+    throw new RefusedError(`${member} was not promoted in ${cluster}: ${why}`, {
+      guard: 'membership',
+      sight: observedNow(seen.members),
+    })
 }
 
 /** Refuses a learner before etcd 3.4, because an older leader would add it as a voting member. */
