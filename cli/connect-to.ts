@@ -20,7 +20,7 @@ export async function connectTo(
     identity: loginName(environment),
     keys: () => ({
       ...keysOf(environment),
-      owner: findOwnerKey({ ...environment, ...(up && { QUORATE_STATE: up.state }) }),
+      owner: findOwnerKey(environment, up),
     }),
     uiUrl: uiUrl === undefined ? up?.uiUrl : pageUrl(uiUrl.trim()),
     fallback: up,

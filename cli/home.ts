@@ -1,8 +1,8 @@
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { isAbsolute, join } from 'node:path'
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { isAbsolute } from 'node:path'
+import { readRunningUp, type RunningUp, unlessElsewhere, upFile } from '../client/running-up.ts'
 import { quorateHome } from '../disk/home.ts'
-import { orElse } from '../dsl/util/attempt.ts'
-import { isAlive, startedTicks } from '../lab/lock.ts'
+import { startedTicks } from '../disk/process.ts'
 import { UsageError, setting } from './command.ts'
 import { recordOf } from '../dsl/util/json.ts'
 
@@ -18,19 +18,13 @@ export function homeDirectory(environment: NodeJS.ProcessEnv): string {
  * Describes a running `quorate up`, `demo --keep` or `--local` command. Other commands read this description from a
  * file, so they need no configuration.
  */
-export interface Up {
-  readonly pid: number
-  readonly startedTicks?: string
+export interface Up extends RunningUp {
   /** `local` uses a real inventory and no lab. */
   readonly command: 'up' | 'demo' | 'local'
   /** ISO 8601 time in UTC. */
   readonly since: string
-  readonly address: string
-  readonly namespace: string
   readonly uiUrl: string
   readonly inventory: string
-  /** The worker's state directory. */
-  readonly state: string
   /** The etcd version in the lab. */
   readonly etcd?: string
   /** A newer etcd version whose binaries are available to the worker. */
@@ -75,16 +69,13 @@ export interface UpChat {
 
 /** Returns the running `quorate up`, or undefined if there is none. Ignores a file left behind by a killed process. */
 export function readUp(home: string): Up | undefined {
-  const up: unknown = orElse(() => JSON.parse(readFileSync(upFile(home), 'utf8')))
-  return isUp(up) && isAlive(up.pid, up.startedTicks) ? up : undefined
+  const up = readRunningUp(home)
+  return up && isUp(up) ? up : undefined
 }
 
 /** Returns the running `quorate up`, unless TEMPORAL_ADDRESS points to a different Temporal server. */
-export function joinedUp(environment: NodeJS.ProcessEnv): Up | undefined {
-  const up = readUp(homeDirectory(environment))
-  const { TEMPORAL_ADDRESS: address } = environment
-  return address === undefined || address === up?.address ? up : undefined
-}
+export const joinedUp = (environment: NodeJS.ProcessEnv): Up | undefined =>
+  unlessElsewhere(readUp(homeDirectory(environment)), environment)
 
 /** Returns the state directory of the running `quorate up`, or `persistentStateDirectory` if none is running. */
 export const stateDirectory = (environment: NodeJS.ProcessEnv): string =>
@@ -106,10 +97,5 @@ export function announceUp(home: string, up: Up): () => void {
   }
 }
 
-const upFile = (home: string): string => join(home, 'up.json')
-
-function isUp(value: unknown): value is Up {
-  const fields = recordOf(value)
-  const texts = ['command', 'since', 'address', 'namespace', 'uiUrl', 'inventory', 'state']
-  return typeof fields['pid'] === 'number' && texts.every((key) => typeof fields[key] === 'string')
-}
+const isUp = (up: RunningUp): up is Up =>
+  ['command', 'since', 'uiUrl', 'inventory'].every((key) => typeof recordOf(up)[key] === 'string')

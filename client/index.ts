@@ -1,5 +1,6 @@
 // Entry point of `quorate/client`.
 import { existsSync } from 'node:fs'
+import { quorateHome } from '../disk/home.ts'
 import { defined } from '../dsl/util/json.ts'
 import type { Client, ClientOptions, RunPlan, CurrentRun, StartOptions, NamedValues } from './api.ts'
 import { openConnection } from './connection.ts'
@@ -9,6 +10,7 @@ import { findOwnerKey } from './owner-key.ts'
 import { planText, readPlan } from './plan-file.ts'
 import { planRun } from './plan-run.ts'
 import { describeRun, type RunSnapshot } from './run.ts'
+import { readRunningUp, unlessElsewhere } from './running-up.ts'
 import { openSigningKey } from './signing.ts'
 import { type StartRequest, startRun } from './start-run.ts'
 import { watchRun } from './watch-run.ts'
@@ -16,15 +18,17 @@ import { watchRun } from './watch-run.ts'
 export type * from './api.ts'
 export { Rejected, Unreachable } from './errors.ts'
 
-/** Connects to the Temporal server that the workers use. */
+/** Connects to the Temporal server that the settings name, or else to the one that `quorate up` started. */
 export async function connect({ by, settings = process.env, key }: ClientOptions): Promise<Client> {
   if (!by) throw new Rejected('`connect` requires "by": the user or program to name in the audit log.')
   if (key && !existsSync(key.file))
     throw new Rejected(`${key.file} does not exist. Create a key with \`quorate key\`.`)
   const own = key && openSigningKey(key.file, key.signer)
+  const up = unlessElsewhere(readRunningUp(quorateHome(settings)), settings)
   const connection = await openConnection({
     environment: settings,
-    keys: () => ({ key: own, owner: findOwnerKey(settings) }),
+    fallback: up,
+    keys: () => ({ key: own, owner: findOwnerKey(settings, up) }),
   })
   const start = (request: Omit<StartRequest, 'by'>, { reason, wait, key: once }: StartOptions = {}) =>
     startRun(connection, { ...request, ...clusterIn(request.inputs), by, wait, reason, key: once })

@@ -1,15 +1,6 @@
 import { hostname } from 'node:os'
 import process from 'node:process'
-import { errorCodeOf } from '../dsl/util/text.ts'
-
-export function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    return true
-  } catch (error) {
-    return errorCodeOf(error) === 'EPERM'
-  }
-}
+import { isAlive } from '../disk/process.ts'
 
 /** Returns undefined for a worker on another machine, or in a container that had this process ID. */
 export function isWorkerRunning(identity: string): boolean | undefined {

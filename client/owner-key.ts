@@ -5,6 +5,7 @@ import { ownerSigner } from '../dsl/policy/owner.ts'
 import { orElse } from '../dsl/util/attempt.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import { Rejected } from './errors.ts'
+import type { RunningUp } from './running-up.ts'
 import { openSigningKey, type SigningKey } from './signing.ts'
 
 type Variables = Readonly<Partial<Record<string, string | undefined>>>
@@ -22,8 +23,8 @@ export const ownerKeyFiles = (variables: Variables): readonly string[] => [
 ]
 
 /** Opens the key of a worker on this machine, if this user can read it. Throws `Rejected` if it is unusable. */
-export function findOwnerKey(variables: Variables): SigningKey | undefined {
-  const file = ownerKeyFiles(variables).find(isReadable)
+export function findOwnerKey(variables: Variables, up?: RunningUp): SigningKey | undefined {
+  const file = ownerKeyFiles({ ...variables, ...(up && { QUORATE_STATE: up.state }) }).find(isReadable)
   try {
     return file === undefined ? undefined : openSigningKey(file, ownerSigner)
   } catch (cause) {

@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync 
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
-import { type HeldLock, isAlive, tryLock } from './lock.ts'
+import { isAlive } from '../disk/process.ts'
+import { type HeldLock, tryLock } from './lock.ts'
 
 let directory = ''
 let path = ''

@@ -9,7 +9,7 @@ import { Client, Connection } from '@temporalio/client'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { createBinaryFinder } from './programs/binaries.ts'
 import { endWithParent } from './end-with-parent.ts'
-import { isAlive } from './lock.ts'
+import { isAlive } from '../disk/process.ts'
 import { isListening } from './ports.ts'
 import { startTemporal } from './temporal.ts'
 

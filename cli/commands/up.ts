@@ -2,7 +2,8 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isAlive, tryLock } from '../../lab/lock.ts'
+import { isAlive } from '../../disk/process.ts'
+import { tryLock } from '../../lab/lock.ts'
 import {
   type Command,
   type Invocation,

@@ -16,7 +16,7 @@ import { flagsOf } from './member.ts'
 import { labNames, labNetwork } from './names.ts'
 import { prepareLab } from './prepare.ts'
 import { canRunEtcd, type HostsLabRecord, type RecordedHost } from './record.ts'
-import { startedTicks } from '../lock.ts'
+import { startedTicks } from '../../disk/process.ts'
 import { announceLab, claimNumber, endLab, ownerLives, runningLabs } from './registry.ts'
 import { requireHostsLab } from './requirements.ts'
 import {

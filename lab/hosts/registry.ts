@@ -5,7 +5,8 @@ import { controlGroup } from './cgroups.ts'
 import { labNames } from './names.ts'
 import { removeNetwork, takenNumbers } from './network.ts'
 import { type HostsLabRecord, readRecord } from './record.ts'
-import { isAlive, tryLock } from '../lock.ts'
+import { isAlive } from '../../disk/process.ts'
+import { tryLock } from '../lock.ts'
 
 /**
  * Claims a free lab number, which identifies the lab's network, bridge and control groups on this machine. First cleans

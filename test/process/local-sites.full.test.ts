@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { readUp, type Up } from '../../cli/home.ts'
+import { connect, Unreachable } from '../../client/index.ts'
 import { isListening } from '../../lab/ports.ts'
 import { browserPath, launchBrowser, openPage } from '../support/browser.ts'
 import { quorateProcess } from '../support/cli-process.ts'
@@ -84,6 +85,19 @@ test('every printed link logs its reader in to all sites, which refuse everyone 
     expect((await fetch(`${link}x`)).status).toBe(401)
     expect(await statuses(await logIn(link))).toEqual([200, 200, 200])
   }
+})
+
+test('a program finds the servers and the key of their owner, unless it names another server', async () => {
+  const client = await connect({ by: 'deploy', settings })
+  let last
+  for await (const run of client.follow(await client.start('ask', { asks: false }))) {
+    last = run
+    if (run.waiting) break
+  }
+  await client.close()
+  expect(last?.phase).toBe('done')
+  const elsewhere = { ...settings, TEMPORAL_ADDRESS: '127.0.0.1:1' }
+  await expect(connect({ by: 'deploy', settings: elsewhere })).rejects.toThrow(Unreachable)
 })
 
 test('the UI takes changes only from its own pages, and only under its own name', async () => {

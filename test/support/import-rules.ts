@@ -92,7 +92,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
     ],
   },
   // The lab writes an inventory.
-  lab: { directories: [], typesOf: ['dsl/inventory/inventory.ts', 'dsl/etcd/layout.ts'] },
+  lab: { directories: ['disk'], typesOf: ['dsl/inventory/inventory.ts', 'dsl/etcd/layout.ts'] },
 }
 
 /** The layers of each top-level directory, lowest first. A file can import from its own layer and from lower ones. */

@@ -7,7 +7,7 @@ import type { NewEvent } from '../../audit/record/event.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { tryParseJson } from '../../activities/common/as-json.ts'
 import { appendToFile, makeDirectory, removeFile } from '../../disk/durable.ts'
-import { isAlive } from '../../client/is-alive.ts'
+import { isAlive } from '../../disk/process.ts'
 
 export interface HeldBackOptions {
   readonly store: RecordPort
