@@ -47,6 +47,7 @@ async function candidatesAfter(
     if (['cluster', 'clusters', 'canary'].includes(flag)) return Object.keys(await clustersIn(environment))
     if (flag === 'outcome') return Object.keys(outcomes)
     if (flag === 'runbook') return runbookNames(environment)
+    if (spec.value === 'RUN') return runIds({}, environment)
     return spec.value?.includes('|') ? spec.value.split('|') : []
   }
   if (begun.startsWith('-')) return Object.keys(specs).map((name) => `--${name}`)
@@ -64,8 +65,14 @@ async function firstArguments(
     return withRecord({ environment }, async (store) =>
       (await store.runs({ limit: 50 })).runs.map(({ workflow }) => workflow),
     )
+  return runIds(name === 'show' || name === 'watch' ? {} : { open: true }, environment)
+}
+
+async function runIds(
+  open: { readonly open?: boolean },
+  environment: Environment,
+): Promise<readonly string[]> {
   const { listRuns } = await import('../client/run.ts')
-  const open = name === 'show' || name === 'watch' ? {} : { open: true }
   return withConnection({ environment }, async (connection) =>
     (await listRuns(connection, open)).map(({ id }) => id),
   )

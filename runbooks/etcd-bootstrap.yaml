@@ -34,6 +34,7 @@ inputs:
     description: Directory on the worker machine to copy the certificates from, with one subdirectory per host
   acknowledgeNoTls:
     type: boolean
+    repeatable: false
     default: false
     description: Create the cluster without TLS, although anyone who can reach it can then read and change its data
   user: { type: string, default: '', description: "The user to run etcd as. Default: the unit's user, or etcd" }

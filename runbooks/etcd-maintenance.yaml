@@ -26,10 +26,12 @@ inputs:
   backup: { type: boolean, default: true, description: Take a verified backup first }
   acknowledgeDiskSpace:
     type: boolean
+    repeatable: false
     default: false
     description: For members without SSH, confirms in advance that each disk has space for a second copy of the database
   acknowledgeLeases:
     type: boolean
+    repeatable: false
     default: false
     description: Accepts in advance that a pause may outlast a lease, so that clients can lose their locks
   soak: { type: duration, default: 5s, description: How long all members must stay healthy before moving on }

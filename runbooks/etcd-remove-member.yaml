@@ -15,6 +15,7 @@ inputs:
   margin: { type: integer, default: 1, min: 0, description: Failure tolerance required after removing a healthy member }
   acknowledgeUnreachable:
     type: string
+    repeatable: false
     pick: host
     default: ''
     description: The member's host, if SSH cannot reach it. You confirm that etcd is stopped and will stay stopped

@@ -23,6 +23,7 @@ inputs:
       name in the sequence is used, such as etcd-4. If members are named after their hosts, the new host's name is used
   acknowledgeUnreachable:
     type: string
+    repeatable: false
     pick: host
     default: ''
     description: The member's host, if SSH cannot reach it. You confirm that etcd is stopped and will stay stopped

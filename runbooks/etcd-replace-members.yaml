@@ -21,6 +21,7 @@ inputs:
   names: { type: list, default: [], description: 'The new names, in the same order. Default: chosen automatically' }
   acknowledgeUnreachable:
     type: list
+    repeatable: false
     pick: host
     default: []
     description: Hosts that SSH cannot reach. By listing them, you confirm that etcd is stopped and will stay stopped

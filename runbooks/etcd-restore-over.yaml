@@ -20,6 +20,7 @@ inputs:
   snapshotPath: { type: string, default: '', description: Path of the snapshot on that host }
   acknowledgeUnreachable:
     type: list
+    repeatable: false
     pick: host
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data

@@ -13,9 +13,14 @@ inputs:
   snapshotHost:
     { type: string, default: '', description: 'Snapshot host, @BUCKET or @worker. Default: the latest backup' }
   snapshotPath: { type: string, default: '', description: Path of the snapshot on that host }
-  otherNames: { type: boolean, default: false, description: Accept a snapshot whose members are not in the inventory }
+  otherNames:
+    type: boolean
+    repeatable: false
+    default: false
+    description: Accept a snapshot whose members are not in the inventory
   acknowledgeUnreachable:
     type: list
+    repeatable: false
     pick: host
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
@@ -25,7 +30,7 @@ inputs:
     min: 0
     description: Minimum revision bump. Increased if more writes may have occurred. Set to 0 to keep the revision
   keys: { type: integer, default: -1, description: 'Expected key count, to override the manifest. -1 if unknown' }
-  approved: { type: boolean, default: false, description: Approve the data loss in advance }
+  approved: { type: boolean, default: false, repeatable: false, description: Approve the data loss in advance }
   compare: { type: boolean, default: false, description: Has no effect. The question always compares the methods }
   keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the restored members must stay healthy }

@@ -26,6 +26,7 @@ inputs:
       "new" restores all members at once with a new cluster ID. "same" keeps the ID and adds the members one at a time
   acknowledgeUnreachable:
     type: list
+    repeatable: false
     pick: host
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
@@ -34,7 +35,7 @@ inputs:
     default: 1000000000
     min: 0
     description: Minimum revision bump. Applies only when restoring with a new cluster ID. Set to 0 to keep the revision
-  approved: { type: boolean, default: false, description: Approve the data loss in advance }
+  approved: { type: boolean, default: false, repeatable: false, description: Approve the data loss in advance }
   keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long the members must stay healthy }
 

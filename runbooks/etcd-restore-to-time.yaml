@@ -32,6 +32,7 @@ inputs:
     { type: string, default: '', description: 'A timeline from `quorate backups`. Default: the one active then' }
   acknowledgeUnreachable:
     type: list
+    repeatable: false
     pick: host
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data

@@ -30,6 +30,7 @@ inputs:
   even: { type: boolean, default: false, description: Allow an even final number of voting members }
   acknowledgeUnreachable:
     type: list
+    repeatable: false
     pick: host
     default: []
     description: Hosts that SSH cannot reach. By listing them, you confirm that etcd is stopped and will stay stopped

@@ -17,7 +17,11 @@ inputs:
       default: [],
       description: 'The members to start. Default: all that are stopped or crashing',
     }
-  liftFence: { type: boolean, default: false, description: Also start members that were fenced by a run or an operator }
+  liftFence:
+    type: boolean
+    repeatable: false
+    default: false
+    description: Also start members that were fenced by a run or an operator
   stable: { type: duration, default: 5s, description: How long each member must stay healthy }
 with:
   host: ${{ host.host }}

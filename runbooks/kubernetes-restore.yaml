@@ -21,12 +21,13 @@ inputs:
   snapshotPath: { type: string, default: '', description: 'Path of the snapshot on that host (for way: snapshot)' }
   acknowledgeUnreachable:
     type: list
+    repeatable: false
     pick: host
     default: []
     description: >-
       Unreachable hosts. By listing a host, you confirm that etcd and the API server will never start there with their
       old data
-  approved: { type: boolean, default: false, description: Approve the data loss in advance }
+  approved: { type: boolean, default: false, repeatable: false, description: Approve the data loss in advance }
   prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before approval }
   keepLeases: { type: boolean, default: false, description: 'Restore leases as they are, so that old locks can return' }
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }

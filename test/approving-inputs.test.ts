@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { catalogue } from '../activities/catalogue.ts'
-import { approvingInputs } from '../dsl/program/approving-inputs.ts'
+import { approvingInputs, unrepeatableInputs } from '../dsl/program/approving-inputs.ts'
 import { findRunbooks, ownRunbooks } from '../worker/runbooks/runbooks.ts'
 
 test('the inputs that skip a question are known for every built-in runbook', async () => {
@@ -13,4 +13,10 @@ test('the inputs that skip a question are known for every built-in runbook', asy
     )
   expect(listed(approvingInputs)).toContain('etcd-stop-cluster approved')
   expect(new Set(listed(approvingInputs))).toEqual(new Set(listed(() => ['approved', 'ask'])))
+  const confirming = programs.flatMap(({ inputs }) =>
+    Object.keys(inputs).filter((name) => name.startsWith('acknowledge')),
+  )
+  expect(new Set(listed(unrepeatableInputs))).toEqual(
+    new Set(listed(() => ['approved', 'ask', 'liftFence', 'otherNames', ...confirming])),
+  )
 })

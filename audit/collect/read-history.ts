@@ -62,7 +62,7 @@ function cancelledText(events: readonly HistoryEvent[], evidence: readonly Evide
 }
 
 /** Returns the request that started the run. */
-function requestIn({ workflowExecutionStartedEventAttributes: started }: HistoryEvent) {
+export function requestIn({ workflowExecutionStartedEventAttributes: started }: HistoryEvent) {
   const given = (name: string): unknown => {
     const field = started?.memo?.fields?.[name]
     return field ? read(field) : recordOf(recordOf(firstOf(started?.input))[runOptionsKey])[name]

@@ -12,9 +12,7 @@ export async function readAdmittedRequest(store: Archive, key: string): Promise<
   const began = events.find((event) => event.name === 'run.began')?.data
   const admitted = events.find((event) => event.name === 'run.admitted')?.data
   if (began === undefined || admitted === undefined) return undefined
-  const blob = await store.blob(began.program)
-  if (blob === undefined) throw new StoreError(`The program ${began.program} is missing from ${store.name}.`)
-  const program = parseStored<Program>(store.name, Buffer.from(blob).toString())
+  const program = await readRecordedProgram(store, began.program)
   return requestOf({
     ...began,
     program,
@@ -22,4 +20,11 @@ export async function readAdmittedRequest(store: Archive, key: string): Promise<
     by: admitted.by,
     signer: admitted.signer,
   })
+}
+
+/** Returns the program with this digest. Throws `StoreError`. */
+export async function readRecordedProgram(store: Archive, digest: string): Promise<Program> {
+  const blob = await store.blob(digest)
+  if (blob === undefined) throw new StoreError(`The program ${digest} is missing from ${store.name}.`)
+  return parseStored<Program>(store.name, Buffer.from(blob).toString())
 }

@@ -8,6 +8,7 @@ import { completionCommand } from './completion.ts'
 import { demo } from './demo.ts'
 import { docs } from './docs.ts'
 import { doctor } from './doctor.ts'
+import { evalCommand } from './eval.ts'
 import { fleet } from './fleet.ts'
 import { helpCommand } from './help.ts'
 import { inventoryDiff, inventoryForget } from './inventory-changes.ts'
@@ -47,6 +48,7 @@ export const commands: readonly ResolvedCommand[] = [
   newCommand,
   lint,
   test,
+  evalCommand,
   runbooks,
   actions,
   orLocal('starts', plan),

@@ -54,8 +54,8 @@ function checkInventory(invocation: Invocation, command: Command, purpose: Local
   if (conflict !== undefined) terminal.err(`Warning: ${conflict}`)
 }
 
-const namedRun = ({ positionals: [run] }: Invocation, { usage = '' }: Command): string | undefined =>
-  /^\[?RUN\b/.test(usage) ? run : undefined
+const namedRun = ({ positionals: [run], flags }: Invocation, { usage = '' }: Command): string | undefined =>
+  /^\[?RUN\b/.test(usage) ? run : (flags.text('like') ?? flags.text('run'))
 
 /** Adds the `--local` flag to a command. The flag is implied when the command refers to a local run. */
 export const orLocal = (purpose: Local['purpose'], command: Command, checkedAs = purpose): Command => ({

@@ -4,12 +4,13 @@ import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
 import { renderPlan } from '../view/plan-view.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
-import { inputFlags, readRunInputs, snapshotFlag } from '../files/read-inputs.ts'
+import { inputFlags, snapshotFlag } from '../files/read-inputs.ts'
+import { likeFlag, readRunbookAndInputs } from '../files/what-to-run.ts'
 import { overwriteFile } from '../../disk/durable.ts'
 
 export const plan: Command = {
   name: 'plan',
-  usage: 'RUNBOOK [--cluster C] [--input NAME=VALUE ...]',
+  usage: 'RUNBOOK [--cluster C] [--input NAME=VALUE ...] | --like RUN',
   summary: 'show what a run would do, without changing anything',
   details: `The plan is based on the live cluster. It shows the steps and their commands, guard results, membership
 changes, failure tolerance at each point, required approvals, and anything that can only be determined at run time.
@@ -21,15 +22,15 @@ cluster's lock.
   flags: {
     ...inputFlags,
     ...snapshotFlag,
+    ...likeFlag,
     out: { short: 'o', value: 'FILE', help: 'write the plan to this file, for `quorate run --plan FILE`' },
   },
-  positionals: { min: 1, max: 1 },
+  positionals: { min: 0, max: 1 },
   async run(invocation) {
-    const { positionals, flags, environment } = invocation
-    const [runbook = ''] = positionals
-    const inputs = readRunInputs(invocation)
+    const { flags, environment } = invocation
+    const { runbook, inputs } = await readRunbookAndInputs(invocation)
     await requireValidInputs(runbook, inputs, invocation, true)
-    const { cluster } = inputs
+    const cluster = typeof inputs['cluster'] === 'string' ? inputs['cluster'] : undefined
     return withConnection(invocation, async (connection, stack) => {
       const { planRun } = await import('../../client/plan-run.ts')
       const { rejectOnAbort } = await import('../stack/interruptible.ts')

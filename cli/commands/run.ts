@@ -5,16 +5,18 @@ import { type Command, type Flags, type Invocation, UsageError } from '../comman
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
 import { inputFlags, snapshotFlag } from '../files/read-inputs.ts'
-import { readRunRequest } from '../files/what-to-run.ts'
+import { likeFlag, readRunRequest } from '../files/what-to-run.ts'
 import { afterStart, keysHelp, startFlags } from '../follow-run.ts'
 
 export const run: Command = {
   name: 'run',
-  usage: 'RUNBOOK [--cluster C] [--input NAME=VALUE ...] | --plan FILE',
+  usage: 'RUNBOOK [--cluster C] [--input NAME=VALUE ...] | --like RUN | --plan FILE',
   summary: 'start a run and watch until it ends or needs input',
   details: `In a terminal, shows the run until it finishes. When piped, also exits as soon as the run is waiting for a decision.
 With --plan, runs a plan saved by \`quorate plan --out FILE\`. If the runbook or the cluster has changed since then, the run stops
 before making any changes. Ctrl-C exits the command, but the run continues.
+
+With --like, repeats the inputs of an earlier run. One that approved or confirmed something must be given again.
 
 With --local, no installation is needed: the command starts a Temporal server and a worker on this machine, and stops them
 on exit. If the command is interrupted or killed, the run is suspended; repeat the command to resume it. See
@@ -24,6 +26,7 @@ ${keysHelp}`,
   flags: {
     ...inputFlags,
     ...snapshotFlag,
+    ...likeFlag,
     wait: { help: 'wait for the lock if another run holds it' },
     ...startFlags,
     probe: {

@@ -18,15 +18,10 @@ export async function requireValidInputs(
   forPlan = false,
 ): Promise<Program | undefined> {
   const { environment, terminal } = invocation
-  const { found, names, texts } = await loadLocalRunbook(runbook, environment)
-  if (found === undefined) {
-    const near = nearest(runbook, names)
-    if (near !== undefined) throw new UsageError(`Unknown runbook "${runbook}". Did you mean "${near}"?`)
-    // The worker may have the runbook, and will then validate the inputs.
-    return undefined
-  }
-  if (!found.compiled.ok) throw new UsageError(printProblems(found.compiled.problems, texts))
-  const { value: program, warnings = [] } = found.compiled
+  const loaded = await loadValidRunbook(runbook, environment)
+  // The worker may have the runbook, and will then validate the inputs.
+  if (loaded === undefined) return undefined
+  const { program, warnings, texts } = loaded
   const { checkInputs, inputProblemsText } = await import('../../dsl/program/inputs.ts')
   const { warningsAround, warningsOfInputs, warningsText } = await import('./warnings.ts')
   const checked = checkInputs(program.inputs, given, await knownNames(environment))
@@ -39,6 +34,19 @@ export async function requireValidInputs(
   const own = forPlan ? [] : warningsText(warnings, texts)
   for (const warning of [...own, ...around, ...warningsOfInputs(program, given)]) terminal.err(warning)
   return program
+}
+
+/** Compiles a runbook if it is available locally. Throws `UsageError` if it has errors or its name looks misspelled. */
+export async function loadValidRunbook(runbook: string, environment: NodeJS.ProcessEnv) {
+  const { found, names, texts } = await loadLocalRunbook(runbook, environment)
+  if (found === undefined) {
+    const near = nearest(runbook, names)
+    if (near !== undefined) throw new UsageError(`Unknown runbook "${runbook}". Did you mean "${near}"?`)
+    return undefined
+  }
+  if (!found.compiled.ok) throw new UsageError(printProblems(found.compiled.problems, texts))
+  const { value: program, warnings = [] } = found.compiled
+  return { program, warnings, texts }
 }
 
 /**

@@ -169,18 +169,21 @@ function neededBy({ input, effect }: ActionSpec): readonly string[] {
 /** Returns the type of an action's output. A step can declare part of it in `returns`. */
 function outputOf(context: CompileContext, action: ActionSpec | undefined, given: CompiledTemplate): Type {
   if (action === undefined) return dyn
-  if (action.typedByStep !== true) return outputType(action)
   const returns = given.entries?.get('returns')
-  const declared =
-    returns === undefined ? 'text' : returns.template.kind === 'literal' && returns.template.value
-  // `findingsIn` has already reported any other value.
+  const type = declaredOutput(action, returns?.template)
+  if (typeof type !== 'string') return type
+  complain(context.compiler, (returns?.node ?? context.node).range, { code: 'WRONG_VALUE', message: type })
+  return dyn
+}
+
+/** Returns the type of the output for a step's `returns`, or why that is invalid. */
+export function declaredOutput(action: ActionSpec, returns: Template | undefined): Type | string {
+  if (action.typedByStep !== true) return outputType(action)
+  const declared = returns === undefined ? 'text' : returns.kind === 'literal' && returns.value
+  // `findingsIn` reports any other value.
   if (!isReturns(declared)) return outputType(action)
   const schema = schemaOfReturns(declared)
-  if (typeof schema === 'string') {
-    const { range } = returns?.node ?? context.node
-    complain(context.compiler, range, { code: 'WRONG_VALUE', message: schema })
-    return dyn
-  }
+  if (typeof schema === 'string') return schema
   const properties = { ...recordOf(action.output['properties']), returned: schema }
   return typeOfSchema({ ...action.output, properties }, action.name)
 }

@@ -61,6 +61,7 @@ export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource
     ...(pattern !== undefined && patternProblem(pattern) === undefined && { pattern }),
     ...defined({ min: bound(compiler, node, type, 'min'), max: bound(compiler, node, type, 'max') }),
     ...defined({ values, of, pick, choice }),
+    ...(source.repeatable === false && { repeatable: false }),
   }
   return defaultNode === undefined ? spec : withDefault(compiler, defaultNode, spec)
 }

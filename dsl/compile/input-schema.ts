@@ -31,6 +31,10 @@ export const inputSchema = z.strictObject({
       'A heading. The console form shows inputs with the same heading together, and asks for at least one.',
     )
     .optional(),
+  repeatable: z
+    .boolean()
+    .describe('If false, `--like` does not repeat a value other than the default. Use it for a confirmation.')
+    .optional(),
   of: z
     .string()
     .describe('For inputs of type output (parts only): the action that produces the output.')

@@ -21,6 +21,8 @@ export interface InputSpec {
   readonly pick?: 'host' | 'member' | 'time'
   /** The console asks for at least one of the inputs with this heading. */
   readonly choice?: string
+  /** Set if the value vouches for something at the time of one run, so that another run must state it again. */
+  readonly repeatable?: false
   /** For an `output`: the action that produces it. */
   readonly of?: string
 }

@@ -5,11 +5,15 @@ import { get, type IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { connectTo } from '../../cli/connect-to.ts'
 import { readUp, type Up } from '../../cli/home.ts'
 import { connect, Unreachable } from '../../client/index.ts'
+import { summarizeRun } from '../../client/run.ts'
+import { closeAfter } from '../../dsl/util/attempt.ts'
 import { isListening } from '../../lab/ports.ts'
 import { browserPath, launchBrowser, openPage } from '../support/browser.ts'
 import { quorateProcess } from '../support/cli-process.ts'
+import { quorate } from '../support/command.ts'
 import { until } from '../support/until.ts'
 import { campaignTest } from '../support/breadth.ts'
 
@@ -43,7 +47,7 @@ beforeAll(async () => {
   writeFileSync(inventory, 'inventory: 1\nhosts: {}\n')
   writeFileSync(
     join(settings.QUORATE_RUNBOOKS, 'ask.yaml'),
-    'runbook: 1\nname: ask\ntitle: Ask\ninputs:\n  asks: { type: boolean, default: true }\nsteps:\n  - approve: { message: Drop the private table? }\n    if: inputs.asks\n',
+    'runbook: 1\nname: ask\ntitle: Ask\ninputs:\n  asks: { type: boolean, default: true }\n  note: { type: string, required: false }\nsteps:\n  - approve: { message: Drop the private table? }\n    if: inputs.asks\n',
   )
   await start()
   const { out } = await quorateProcess(['run', 'ask', '--local', '--inventory', inventory], settings)
@@ -99,6 +103,54 @@ test('a program finds the servers and the key of their owner, unless it names an
   const elsewhere = { ...settings, TEMPORAL_ADDRESS: '127.0.0.1:1' }
   await expect(connect({ by: 'deploy', settings: elsewhere })).rejects.toThrow(Unreachable)
 })
+
+test('a waiting run lends its values to `eval`, and a finished one its inputs to `--like`', async () => {
+  const { out: atStep } = await quorateProcess(
+    ['eval', '[inputs.asks, run.id]', '--run', id, '--json'],
+    settings,
+  )
+  expect(JSON.parse(atStep)).toMatchObject({ value: [true, id], step: 'approve-1' })
+  const client = await connect({ by: 'deploy', settings })
+  const skipped = await client.start('ask', { asks: false, note: 'first' })
+  await client.close()
+  const refused = await quorate(['run', '--like', skipped], settings)
+  expect(refused).toEqual({ code: 2, out: expect.stringContaining('-i asks=false approved') })
+  const planned = await quorate(['plan', '--like', skipped.slice(-5), '-i', 'asks=true'], settings)
+  expect(planned).toEqual({ code: 0, out: expect.stringContaining('ask -i note=first -i asks=true') })
+})
+
+campaignTest(
+  'the audit log has the inputs of a local run, and of one that Temporal has deleted',
+  async () => {
+    const like = async (run: string) => {
+      const { out } = await quorateProcess(['run', '--like', run, '-i', 'asks=false', '--json'], settings)
+      return JSON.parse(out.trim().split('\n').at(-1) ?? '')
+    }
+    const words = ['run', 'ask', '-i', 'asks=false', '-i', 'note=old', '--local', '--inventory', inventory]
+    const local = /ask-\w+/.exec((await quorateProcess(words, settings)).out)?.[0] ?? ''
+    expect(await like(local)).toMatchObject({ phase: 'done', inputs: { note: 'old' } })
+
+    const client = await connect({ by: 'deploy', settings })
+    const old = await client.start('ask', { asks: false, note: 'deleted' })
+    await until('the end of the run', async () => !(await client.show(old)).open)
+    await client.close()
+    await closeAfter(await connectTo(settings, up), async (connection) => {
+      const workflowExecution = { workflowId: old }
+      await connection.client.workflowService.deleteWorkflowExecution({
+        namespace: up.namespace,
+        workflowExecution,
+      })
+      await until('its deletion', async () => (await summarizeRun(connection, old)) === undefined, 120_000)
+    })
+    expect(await like(old)).toMatchObject({ phase: 'done', inputs: { note: 'deleted' } })
+    expect(await quorate(['eval', 'inputs.note', '--run', old], settings)).toEqual({
+      code: 0,
+      out: '"deleted"',
+    })
+    const { out } = await quorate(['eval', 'vars.a', '--run', old], settings)
+    expect(out).toContain('only its inputs are known')
+  },
+)
 
 test('the UI takes changes only from its own pages, and only under its own name', async () => {
   const cookie = await logIn(up.consoleLogin)

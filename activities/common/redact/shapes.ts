@@ -7,6 +7,9 @@ interface Shape {
 
 export const marker = (name: string): string => `‹redacted ${name}›`
 
+/** True if something in a value has been replaced with a marker. */
+export const isRedacted = (value: unknown): boolean => /‹redacted [^›]*›/.test(JSON.stringify(value))
+
 // All repetitions are bounded so that hostile input cannot make a pattern slow.
 
 /** Excludes values that are not secrets: secret references, variables, whitespace and redaction markers. */
