@@ -37,6 +37,8 @@ function sourceOfTemplate(template: Template): string {
       return template.parts
         .map((part) => (typeof part === 'string' ? literal(part) : `string(${part.source})`))
         .join(' + ')
+    case 'file':
+      return `template(${literal(template.path)})`
     case 'list':
       return list(template.items.map(sourceOfTemplate))
     case 'map':

@@ -3,7 +3,7 @@ import { leaveScope } from './absent.ts'
 import { compileCondition } from './compile-expression.ts'
 import { parallelBlock } from './compile-parallel.ts'
 import { compileTemplate, templateIn } from './compile-template.ts'
-import { complain, rootNames, type BlockContext, type TypeScope } from './compiler.ts'
+import { complain, isNameTaken, type BlockContext, type TypeScope } from './compiler.ts'
 import { withGiven } from './given-inputs.ts'
 import type { Expression, Step, Template } from '../program/program.ts'
 import { maxParallelSteps, type StepSource } from './runbook-schema.ts'
@@ -113,16 +113,8 @@ function compileRound(context: CompileContext, name: string, item: Type, block: 
 }
 
 function checkLoopName({ compiler, scope, node }: CompileContext, name: string): void {
-  if (!rootNames.includes(name) && !Object.hasOwn(scope.locals, name) && !reservedWords.has(name)) return
+  if (!isNameTaken(scope, name)) return
   const at = childOf(node, 'as') ?? childOf(node, 'forEach') ?? node
   const message = `The name "${name}" is already in use.`
   complain(compiler, at.range, { code: 'NAME_TAKEN', message, hint: 'Choose another name with "as".' })
 }
-
-/** Keywords, functions and types of CEL. */
-const reservedWords: ReadonlySet<string> = new Set(
-  (
-    'as break const continue else for function if import let loop package namespace return var void while ' +
-    'prototype cel string bool int uint double map list bytes type dyn optional'
-  ).split(' '),
-)

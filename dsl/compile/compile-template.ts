@@ -1,6 +1,8 @@
 import { compileSource } from './compile-expression.ts'
+import { compileTemplateFile } from './compile-template-file.ts'
 import { complain, type ScopeContext } from './compiler.ts'
 import { warnOfPlainText } from './plain-text.ts'
+import { templatePathIn } from './template-paths.ts'
 import type { Json } from '../util/json.ts'
 import type { Expression, Template } from '../program/program.ts'
 import { rangeInside } from '../yaml/scalar-positions.ts'
@@ -94,6 +96,11 @@ function isLiteral(template: Template): template is Extract<Template, { readonly
 }
 
 function textTemplate(context: ScopeContext, node: ScalarNode, value: string): CompiledTemplate {
+  const path = templatePathIn(value)
+  if (path !== undefined) {
+    const template = compileTemplateFile(context, node, path)
+    return template ? { node, template, type: text } : { ...broken(node), type: text }
+  }
   const split = splitTemplate(value)
   if (!split.ok) {
     const range = rangeInside(context.compiler.source, node, split.range)

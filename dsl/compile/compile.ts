@@ -11,8 +11,10 @@ import {
   type Library,
   type RunbookText,
   type Shared,
+  type TemplateFiles,
   warnOfInternal,
 } from './compiler.ts'
+import { countTemplates } from './compile-template-file.ts'
 import { suggest } from '../util/near.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
 import type { Program, Step } from '../program/program.ts'
@@ -32,6 +34,7 @@ export interface RunbookFile {
   readonly catalogue: Catalogue
   /** The runbooks that this one can call. */
   readonly library?: Library
+  readonly templates?: TemplateFiles
 }
 
 /** Compiles a runbook together with the runbooks that it calls. Reports all problems at once. Never throws. */
@@ -40,6 +43,7 @@ export function compileRunbook({
   text,
   catalogue,
   library = new Map(),
+  templates,
 }: RunbookFile): Checked<Program> {
   const inLibrary = [...library.values()].find((one) => one.file === file && one.text === text)
   const yaml = readCached(inLibrary ?? { file, text })
@@ -55,7 +59,7 @@ export function compileRunbook({
   }
   const path = [stringIn(root, 'name') ?? '']
   // A part inherits its caller's `quorum`, and is checked again when it is called.
-  const compiler = new Compiler(source, shared, path, isPartFile(root) ? 'lost' : quorumIn(root))
+  const compiler = new Compiler(source, shared, path, isPartFile(root) ? 'lost' : quorumIn(root), templates)
   const parts = compileParts(compiler, root, { prefix: '', inUndo: false, ignoreUndo: false })
   if (parts === undefined || compiler.problems.length > 0)
     return { ok: false, problems: sortProblems(compiler.problems) }
@@ -117,7 +121,8 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
     : { ...forRunbook, quorum: quorumIn(yaml.value.root) }
   const compiled = compiledBefore(compiler, name, place) ?? compileAlone(compiler, name, yaml.value, place)
   if (!compiled.ok) return complainBroken(compiler, name, node, compiled.problems)
-  const { callee, pinned, calls } = compiled.value
+  const { callee, pinned, calls, templateLength } = compiled.value
+  countTemplates(compiler, node, templateLength)
   for (const [action, spec] of pinned) compiler.pinned.set(action, spec)
   for (const call of [name, ...calls]) compiler.calls.add(call)
   const prefixed = (step: Step): Step => ({ ...mapInner(step, prefixed), key: `${block.prefix}${step.key}` })
@@ -155,13 +160,20 @@ function compileAlone(
   const { calledSteps, warnings } = shared
   const earlier = warnings.length
   warnings.push(...rewrittenValues({ source, root }))
-  const called = new Compiler(source, shared, [...path, name], block.quorum)
+  const called = new Compiler(
+    source,
+    shared,
+    [...path, name],
+    block.quorum,
+    shared.library.get(name)?.templates,
+  )
   const parts = compileParts(called, root, { ...block, prefix: '' })
   if (parts === undefined || called.problems.length > 0) return { ok: false, problems: called.problems }
   const value: CompiledCallee = {
     callee: parts,
     pinned: called.pinned,
     calls: called.calls,
+    templateLength: called.templateLength,
     warnings: warnings.slice(earlier),
     steps: shared.calledSteps - calledSteps,
   }

@@ -28,7 +28,13 @@ export interface RunbookText {
   readonly also?: string
   /** Set for a file of Quorate's own library. */
   readonly builtIn?: true
+  readonly templates?: TemplateFiles
 }
+
+/** The template files that a runbook names, by the path that it gives. `why` is a clause: "it does not exist". */
+export type TemplateFiles = Readonly<
+  Record<string, { readonly file: string; readonly text: string } | { readonly why: string }>
+>
 
 /** The runbooks that can be called, by name. */
 export type Library = ReadonlyMap<string, RunbookText>
@@ -60,6 +66,9 @@ export class Compiler {
   /** The names of the calling runbooks, from the outermost to this one. */
   readonly path: readonly string[]
   readonly quorum: Quorum
+  readonly templates: TemplateFiles
+  /** The total length of the template files in the program, counted once for each use. */
+  templateLength = 0
   readonly problems: Problem[] = []
   /** The position of every step id in the file. Complete before the first step is compiled. */
   readonly ids = new Map<string, Range>()
@@ -76,11 +85,18 @@ export class Compiler {
   readonly #types = new KnownTypes()
   readonly environmentOf = cached((scope: TypeScope) => typedEnvironment(variablesOf(scope), this.#types))
 
-  constructor(source: Source, shared: Shared, path: readonly string[], quorum: Quorum) {
+  constructor(
+    source: Source,
+    shared: Shared,
+    path: readonly string[],
+    quorum: Quorum,
+    templates: TemplateFiles = {},
+  ) {
     this.source = source
     this.shared = shared
     this.path = path
     this.quorum = quorum
+    this.templates = templates
   }
 }
 
@@ -123,7 +139,7 @@ export interface BlockContext {
 }
 
 /** A called runbook after compilation. It is the same for every caller. */
-export interface CompiledCallee extends Pick<Compiler, 'pinned' | 'calls'> {
+export interface CompiledCallee extends Pick<Compiler, 'pinned' | 'calls' | 'templateLength'> {
   /** The compiled runbook, without a prefix on its step keys. */
   readonly callee: CompiledFile
   readonly warnings: readonly Problem[]
@@ -145,7 +161,19 @@ export interface CompiledFile extends Pick<
 const runType = objectType('run', { id: text, runbook: text, startedAt: text, by: text })
 
 /** Names that a loop variable cannot have. `inventory` is allowed, and shadows the inventory. */
-export const rootNames: readonly string[] = ['inputs', 'vars', 'steps', 'run', 'gate', 'failure', 'outcome']
+const rootNames = new Set(['inputs', 'vars', 'steps', 'run', 'gate', 'failure', 'outcome'])
+
+/** Keywords, functions and types of CEL. */
+const reservedWords: ReadonlySet<string> = new Set(
+  (
+    'as break const continue else for function if import let loop package namespace return var void while ' +
+    'prototype cel string bool int uint double map list bytes type dyn optional'
+  ).split(' '),
+)
+
+/** True if a loop variable cannot have this name. */
+export const isNameTaken = ({ locals }: TypeScope, name: string): boolean =>
+  rootNames.has(name) || Object.hasOwn(locals, name) || reservedWords.has(name)
 
 /** Returns the types of all variables that an expression can read in a scope. */
 export function variablesOf({ inputs, vars, steps, locals }: TypeScope): Readonly<Record<string, Type>> {

@@ -47,7 +47,11 @@ function isBareExpression({ compiler, scope }: ScopeContext, value: string): boo
  * Warns about `{{ host }}` and `${inputs.host}`, which Quorate treats as plain text. Warns only if the name is a known
  * value, because the placeholder may be meant for another program.
  */
-function warnOfOtherTemplate({ compiler, scope }: ScopeContext, node: ScalarNode, value: string): void {
+export function warnOfOtherTemplate(
+  { compiler, scope }: ScopeContext,
+  node: ScalarNode,
+  value: string,
+): void {
   if (!value.includes('{')) return
   for (const { index, 0: start, 1: name, 2: root } of value.matchAll(
     /(?<!\$)\{\{ *(\w+)|\$\{ *(inputs|vars|steps)\./g,

@@ -2,9 +2,10 @@ import { meter } from './cel-meter.ts'
 import { readsOf } from './cel-tree.ts'
 import { childTree, doubleTree, fromCel, toCel, type DoubleTree } from './functions/cel-values.ts'
 import { celEnvironment, parseCel } from './cel.ts'
-import { isJsonMap, type Json, mapValues, own, type Values } from '../util/json.ts'
-import type { Expression, Place, Template } from '../program/program.ts'
+import { isJsonList, isJsonMap, type Json, mapValues, own, type Values } from '../util/json.ts'
+import type { Expression, FilePart, Place, Template } from '../program/program.ts'
 import { cached } from '../util/cached.ts'
+import { grouped } from '../util/duration.ts'
 import { uncapitalized } from '../util/text.ts'
 import { type PartRead, partsRead, pathOf } from './parts-read.ts'
 import { WantedParts } from './wanted-parts.ts'
@@ -53,7 +54,46 @@ export function render(template: Template, scope: Values): Json {
       return template.items.map((item) => render(item, scope))
     case 'map':
       return mapValues(template.entries, (item) => render(item, scope))
+    case 'file':
+      return renderFile(template.parts, scope)
   }
+}
+
+/** The limits of one rendering of a template file. Repetitions are counted over all of its loops. */
+const fileLimits = { repetitions: 10_000, characters: 1_000_000 } as const
+
+function renderFile(file: readonly FilePart[], outer: Values): string {
+  let [text, repetitions] = ['', 0]
+  const add = (parts: readonly FilePart[], scope: Values): void => {
+    for (const part of parts) {
+      if (typeof part === 'string') text += part
+      else if (!('kind' in part)) {
+        text += asText(evaluate(part, scope))
+        checkLength(part)
+      } else if (part.kind === 'if') add(holds(part.expression, scope) ? part.parts : part.else, scope)
+      else
+        for (const item of itemsOf(part.expression, scope)) {
+          add(part.parts, { ...scope, [part.as]: item })
+          checkLength(part.expression)
+        }
+    }
+  }
+  const checkLength = (at: Expression): void => {
+    if (text.length > fileLimits.characters)
+      throw new ExpressionError(
+        at,
+        `the template's text exceeds ${grouped(fileLimits.characters)} characters`,
+      )
+  }
+  const itemsOf = (list: Expression, scope: Values): readonly Json[] => {
+    const items = evaluate(list, scope)
+    if (!isJsonList(items)) throw new ExpressionError(list, '"for" needs a list')
+    repetitions += items.length
+    if (repetitions <= fileLimits.repetitions) return items
+    throw new ExpressionError(list, `the template's loops exceed ${grouped(fileLimits.repetitions)} items`)
+  }
+  add(file, outer)
+  return text
 }
 
 /** Returns strings unchanged, and other values as JSON. */
@@ -102,12 +142,23 @@ export function readsByTemplate(template: Template): readonly string[] {
     case 'expression':
       return readsBy(template.expression)
     case 'text':
-      return template.parts.flatMap((part) => (typeof part === 'string' ? [] : readsBy(part)))
+    case 'file':
+      return template.parts.flatMap(readsByPart)
     case 'list':
       return template.items.flatMap(readsByTemplate)
     case 'map':
       return Object.values(template.entries).flatMap(readsByTemplate)
   }
+}
+
+function readsByPart(part: FilePart): readonly string[] {
+  if (typeof part === 'string') return []
+  if (!('kind' in part)) return readsBy(part)
+  const inside =
+    part.kind === 'if'
+      ? [...part.parts, ...part.else].flatMap(readsByPart)
+      : part.parts.flatMap(readsByPart).filter((name) => name !== part.as)
+  return [...readsBy(part.expression), ...inside]
 }
 
 type NamesRead = ReadonlySet<string> | 'all'

@@ -62,6 +62,8 @@ const functions = hintTable({
   float: 'Use double(x).',
   unique: 'Use list.distinct().',
   includes: 'Use text.contains(part), or x in list.',
+  template:
+    "A template file must be the whole value of an input or variable, with a literal path: ${{ template('app.conf') }}.",
   now: 'Expressions cannot read the current time. Use run.startedAt for the start time of the run.',
 })
 

@@ -89,7 +89,12 @@ function evaluatedFirst(step: Step): unknown {
 
 function visitFields({ readers }: Walk, fields: unknown, here: Here): void {
   if (here.hidden) return
-  for (const expression of objectsIn(fields).filter(readsInventory)) readers.expression(expression, here)
+  const all = objectsIn(fields)
+  // The inside of a template file's block may never be evaluated.
+  const blocks = all.filter(({ kind }) => kind === 'for' || kind === 'if')
+  const inBlocks = new Set(blocks.flatMap((block) => objectsIn([block['parts'], block['else']])))
+  for (const expression of all.filter(readsInventory))
+    readers.expression(expression, inBlocks.has(expression) ? { ...here, sure: false } : here)
 }
 
 function insideLoop(step: ForEachStep, here: Here): Here {

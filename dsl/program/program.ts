@@ -12,7 +12,7 @@ export type { Json } from '../util/json.ts'
 export interface Place {
   readonly line: number
   readonly column: number
-  /** File name without directories. Set only for positions in a called runbook. */
+  /** File name without directories. Set only for positions in a called runbook or a template file. */
   readonly file?: string
 }
 
@@ -41,6 +41,16 @@ export type Template =
   | { readonly kind: 'text'; readonly parts: readonly (string | Expression)[] }
   | { readonly kind: 'list'; readonly items: readonly Template[] }
   | { readonly kind: 'map'; readonly entries: Readonly<Record<string, Template>> }
+  /** The contents of a template file, whose path is relative to its runbook. The result is a string. */
+  | { readonly kind: 'file'; readonly path: string; readonly parts: readonly FilePart[] }
+
+export type FilePart = string | Expression | FileBlock
+
+/** The part of a template file between `${{ for … }}` or `${{ if … }}` and `${{ end }}`. */
+export type FileBlock = { readonly expression: Expression; readonly parts: readonly FilePart[] } & (
+  | { readonly kind: 'for'; readonly as: string }
+  | { readonly kind: 'if'; readonly else: readonly FilePart[] }
+)
 
 export interface RetrySpec {
   /** Including the first attempt. */

@@ -72,7 +72,9 @@ export const codes = {
   PATTERN:
     "A pattern for `matches`, or an input's `pattern`, must be a literal that can be matched in linear time: at most 200 characters, no backreferences, no lookarounds, and no repetition counts that multiply into the thousands.",
   TEMPLATE:
-    'A `${{` has no closing `}}`, the braces contain no expression, or templates are not evaluated in this position. As a warning, this code means that a string contains `{{ name }}` or `${name}`, which is not substituted, or that it is an expression without `${{ }}`, such as `inputs.n + 1`.',
+    'A `${{` has no closing `}}`, the braces contain no expression, templates are not evaluated in this position, or the `for`, `if`, `else` and `end` of a template file do not match. As a warning, this code means that a string contains `{{ name }}` or `${name}`, which is not substituted, or that it is an expression without `${{ }}`, such as `inputs.n + 1`.',
+  TEMPLATE_FILE:
+    "The template file cannot be used. It must be a regular text file in the runbook's directory or below it, and its errors are listed with their own positions.",
   UNKNOWN_HOST: 'The inventory has no host with this name.',
   HOST_TWICE: 'The cluster or group lists the host twice. A host can run only one member of each cluster.',
   VARIABLE_CONFLICT:

@@ -13,7 +13,7 @@ export function limitExceeded(source: Source): Problem | undefined {
   return tooBig(source) ?? tooManyBrackets(source) ?? tooIndented(source)
 }
 
-function tooBig(source: Source): Problem | undefined {
+export function tooBig(source: Source): Problem | undefined {
   // A UTF-16 code unit takes at most three bytes in UTF-8.
   if (source.text.length * 3 <= maxBytes) return undefined
   const bytes = utf8Length(source.text)

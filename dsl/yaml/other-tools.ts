@@ -14,7 +14,7 @@ const keys = {
     'run shell command script':
       'To run a command, write "uses: host.run.read" or "uses: host.run.change", with "host" and "run" under "with".',
     uri: 'To send a request, write "uses: http.request.read" or "uses: http.request.change".',
-    'copy template': 'To create a file, write "uses: file.write".',
+    'copy template': `To create a file, write "uses: file.write". Its content can be \${{ template('FILE') }}.`,
     'env environment args': 'Action inputs, including "env", go under "with".',
     'delegate_to host': 'Specify the host as "host" under "with".',
     block: 'Use "steps" to group steps.',

@@ -22,6 +22,7 @@ const positionsIn = cached(({ text }: Source) => cached((node: ScalarNode) => fi
 function findPositions(text: string, node: ScalarNode): Position {
   const { value, style } = node
   if (typeof value !== 'string') return () => node.range.start
+  if (style === 'verbatim') return (offset) => node.range.start + offset
   // Most values appear verbatim in the file, on one line.
   const { at, indent } = contentStart(text, node, value)
   const escaped = style === 'plain' ? /\n/ : /[\n'\\]/

@@ -17,7 +17,8 @@ export interface ScalarNode {
   readonly style: ScalarStyle
 }
 
-export type ScalarStyle = 'plain' | 'single' | 'double' | 'literal' | 'folded'
+/** `verbatim`: the value is a whole file that is not YAML. */
+export type ScalarStyle = 'plain' | 'single' | 'double' | 'literal' | 'folded' | 'verbatim'
 
 export interface YamlEntry {
   readonly key: string

@@ -114,6 +114,8 @@ function writtenOf(template: Template): Json {
       return written(template.expression)
     case 'text':
       return template.parts.map(written).join('')
+    case 'file':
+      return `\${{ template('${template.path}') }}`
     case 'list':
       return template.items.map(writtenOf)
     case 'map':

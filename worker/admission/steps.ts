@@ -1,3 +1,4 @@
+import { render } from '../../dsl/expression/expression.ts'
 import type { GateStep, Json, Program, Quorum, Step, Template, UsesStep } from '../../dsl/program/program.ts'
 import { cached } from '../../dsl/util/cached.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
@@ -59,7 +60,9 @@ function mayRender(template: Template, value: Json | undefined): boolean {
       return canonicalText([template.value]) === canonicalText([value])
     case 'expression':
       return true
+    case 'file':
     case 'text': {
+      if (template.parts.every((part) => typeof part === 'string')) return value === render(template, {})
       const [first, last] = [template.parts[0], template.parts.at(-1)].map((part) =>
         typeof part === 'string' ? part : '',
       )

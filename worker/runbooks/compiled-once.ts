@@ -4,7 +4,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { packageRoot } from '../../activities/common/package-root.ts'
 import { digestOf } from '../../audit/record/chain.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
-import { isRunbook, ownRunbooks, readRunbooks, runbookNamed, type RunbookOnDisk } from './runbooks.ts'
+import {
+  isRunbook,
+  ownRunbooks,
+  readRunbooks,
+  runbookNamed,
+  type RunbookOnDisk,
+  textsOf,
+} from './runbooks.ts'
 
 type Compiled = ReturnType<typeof runbookNamed> & { readonly hash: string }
 
@@ -64,4 +71,4 @@ function builtFor(sources: readonly RunbookOnDisk[], catalogue: Catalogue): read
   return compiled.filter(({ program }) => Object.keys(program.actions).every((name) => catalogue.has(name)))
 }
 
-const digestOfTexts = (sources: readonly RunbookOnDisk[]): string => digestOf(sources.map(({ text }) => text))
+const digestOfTexts = (sources: readonly RunbookOnDisk[]): string => digestOf([...textsOf(sources).values()])

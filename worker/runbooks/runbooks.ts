@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { basename, extname, join, relative, resolve, sep } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { InputError } from '../../activities/common/failure.ts'
 import { readTextSync } from '../../activities/common/text-file.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { compileRunbook, runbookName } from '../../dsl/compile/compile.ts'
-import type { Library, RunbookText } from '../../dsl/compile/compiler.ts'
+import type { Library, RunbookText, TemplateFiles } from '../../dsl/compile/compiler.ts'
 import { similarTo, suggest } from '../../dsl/util/near.ts'
 import { printProblems, problemLine } from '../../dsl/yaml/print.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
@@ -13,6 +14,8 @@ import type { Program } from '../../dsl/program/program.ts'
 import { packageRoot } from '../../activities/common/package-root.ts'
 import { hasTopKey, topKeys } from '../../dsl/yaml/top-keys.ts'
 import { cached } from '../../dsl/util/cached.ts'
+import { templatePathsOf } from '../../dsl/compile/template-paths.ts'
+import { readTemplates } from './template-files.ts'
 
 export interface RunbookOnDisk {
   /** The file path. It is relative if the file is under the working directory. */
@@ -22,6 +25,7 @@ export interface RunbookOnDisk {
   readonly name: string
   /** Set for a file of the built-in library. */
   readonly builtIn?: true
+  readonly templates?: TemplateFiles
 }
 
 export interface RunbookFound extends RunbookOnDisk {
@@ -58,17 +62,25 @@ export const isRunbook = ({ text }: RunbookOnDisk): boolean => !topKeys(text).ha
 const cache = new Map<string, RunbookOnDisk>()
 const settingsFiles = new WeakSet<RunbookOnDisk>()
 
-/** Reads a runbook. Throws when the file cannot be read. */
+/** Reads a runbook and its template files. Throws when the runbook cannot be read. */
 export async function readRunbook(path: string): Promise<RunbookOnDisk> {
   // The async API is six times slower for this many small files.
   const text = readTextSync(path)
   const known = cache.get(path)
-  if (known?.text === text) return known
   const shorter = relative(process.cwd(), path)
   const file = shorter.startsWith('..') ? path : shorter
+  const paths = known?.text === text ? Object.keys(known.templates ?? {}) : templatePathsOf(file, text)
+  const templates = paths.length > 0 ? readTemplates(file, paths) : undefined
+  if (known?.text === text && isDeepStrictEqual(known.templates, templates)) return known
   const name = runbookName(file, text) ?? basename(path, extname(path))
   const isInLibrary = resolve(path).startsWith(ownRunbooks() + sep)
-  const source: RunbookOnDisk = { file, text, name, ...(isInLibrary && { builtIn: true }) }
+  const source: RunbookOnDisk = {
+    file,
+    text,
+    name,
+    ...(isInLibrary && { builtIn: true }),
+    ...(templates && { templates }),
+  }
   if (isSettingsFile(text)) settingsFiles.add(source)
   cache.set(path, source)
   return source
@@ -106,7 +118,11 @@ export function libraryOf(...groups: readonly (readonly RunbookOnDisk[])[]): Lib
 
 /** Returns the text of each file, for printing problems. */
 export const textsOf = (sources: readonly RunbookOnDisk[]): ReadonlyMap<string, string> =>
-  new Map(sources.map(({ file, text }) => [file, text]))
+  new Map(
+    sources
+      .flatMap((source) => [source, ...Object.values(source.templates ?? {})])
+      .flatMap((one) => ('text' in one ? [[one.file, one.text]] : [])),
+  )
 
 /**
  * Finds and compiles a runbook by name. Throws `InputError` if the name is unknown or ambiguous, or the file is

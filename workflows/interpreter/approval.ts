@@ -156,6 +156,7 @@ export function answeredBy(step: QuestionStep, output: Json): string {
 /** Renders a message as Markdown. The runbook's own text is kept as is, and interpolated values are escaped. */
 function markdownOf(message: Template, values: Values): string {
   if (message.kind === 'expression') return escapedValue(message.expression, values)
+  if (message.kind === 'file') return escapedLines(asText(render(message, values)))
   if (message.kind !== 'text') return asText(render(message, values))
   return message.parts.map((part) => (typeof part === 'string' ? part : escapedValue(part, values))).join('')
 }
