@@ -19,8 +19,10 @@ test.each(actions)('%s describes itself and every field', (name, action) => {
 
 test.each(actions)('%s names its cluster and whom it takes out of service, if anybody', (name, action) => {
   // These two deliberately give up quorum. See docs/explanation/safety.md.
-  const isGuarded =
-    action.effect === 'disrupt' && !['service.stopTogether', 'service.stopServing'].includes(name)
+  const unguarded = ['service.stopTogether', 'service.stopServing']
+  // These work on any host, and the engine guards them by their host. See `withGuardedCluster`.
+  const byHost = ['systemd.stop', 'systemd.restart']
+  const isGuarded = action.effect === 'disrupt' && ![...unguarded, ...byHost].includes(name)
   expect(action.prepare(action.example).disrupts !== undefined).toBe(isGuarded)
 })
 

@@ -6,6 +6,15 @@ import { fileWrite, fileRestore } from './custom/file-write.ts'
 import { hostReboot } from './custom/host-reboot.ts'
 import { hostRunRead, hostRunChange, hostRunDisrupt } from './custom/host-run.ts'
 import { httpRequestRead, httpRequestChange } from './custom/http-request.ts'
+import {
+  systemdDisable,
+  systemdEnable,
+  systemdReload,
+  systemdRestart,
+  systemdStart,
+  systemdStatus,
+  systemdStop,
+} from './custom/systemd-actions.ts'
 import { inventoryAdd, inventoryRemove, inventoryReturn } from './inventory/members.ts'
 import { inventoryMove } from './inventory/move.ts'
 
@@ -20,6 +29,13 @@ const all: readonly Action[] = [
   hostReboot,
   fileWrite,
   fileRestore,
+  systemdStatus,
+  systemdStart,
+  systemdStop,
+  systemdRestart,
+  systemdReload,
+  systemdEnable,
+  systemdDisable,
   inventoryAdd,
   inventoryRemove,
   asInternal(inventoryReturn),

@@ -132,6 +132,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     'host/inspect',
     'host/files',
     'host/copy',
+    'host/systemd',
     'engine/action',
     'engine/execute',
     'custom',

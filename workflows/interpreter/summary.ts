@@ -47,6 +47,8 @@ function titled(step: Step, actions: Actions, values: Values): string {
     return /(^|\/)assert-\d+$/.test(step.key) ? 'check the conditions' : `${title} ${lastOf(step.key)}`
   if (step.kind === 'uses' && step.uses.startsWith('host.run.'))
     return [title, commandOf(step, values)].filter(Boolean).join(': ')
+  if (step.kind === 'uses' && step.uses.startsWith('systemd.') && step.with['unit'])
+    return `${title} ${renderText(step.with['unit'], values)}`
   if (step.kind === 'ask')
     return `${title}: ${renderText(withoutBold(step.message), values).replaceAll('`', '')}`
   if (step.kind === 'notify') return `${title}: ${renderText(step.message, values)}`

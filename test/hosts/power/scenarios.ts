@@ -57,7 +57,6 @@ export const sample: Scenario = {
     'etcd/access/host/stop-note-functions',
     'etcd/access/managers/systemd/disable',
     'etcd/access/managers/systemd/enable',
-    'etcd/access/managers/systemd/flush-function',
     'etcd/operations/service/start',
     'host/copy/authorize-key',
     'host/copy/hang-up-function',
@@ -69,6 +68,7 @@ export const sample: Scenario = {
     'host/files/even-functions',
     'host/files/flush-function',
     'host/files/undo-functions',
+    'host/systemd/flush-function',
   ],
   withJobRecords: true,
   play: (runs) => moveTo(runs, 'h4'),
@@ -158,6 +158,16 @@ export const scenarios: readonly Scenario[] = [
         await act('file.write', { host: 'h1', path, content: 'new\n' })
         await act('file.restore', { host: 'h1', path })
       }
+    },
+  },
+  {
+    name: 'a systemd unit is enabled and disabled',
+    site: { spares: 0, tls: false },
+    scripts: ['host/systemd/set-enabled'],
+    async play(runs) {
+      const act = runs.steps()
+      for (const action of ['systemd.enable', 'systemd.disable'])
+        await act(action, { host: 'h1', unit: 'haproxy' })
     },
   },
   {

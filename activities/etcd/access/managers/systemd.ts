@@ -1,3 +1,4 @@
+import { journalScript } from '../../../host/systemd/unit.ts'
 import { logWords, managerScripts, sh } from './commands.ts'
 import type { ServiceManager, SettingsSource } from './service-manager.ts'
 import type { Service, SystemdService } from '../../../../dsl/etcd/layout.ts'
@@ -17,7 +18,7 @@ export function systemd({ unit, sighup = true }: SystemdService): ServiceManager
     stop: run('stop', sighup ? 'yes' : 'no'),
     ...(sighup && { stopLeaderless: run('stop', 'at-once') }),
     statusText: `systemctl show ${unit}`,
-    log: (limits) => run('log', ...logWords(limits)),
+    log: (limits) => sh(journalScript, 'systemd', unit, ...logWords(limits)),
     // Source: org.freedesktop.systemd1(5), `NRestarts`.
     restarts: ['systemctl', 'show', '--property=NRestarts', unit],
     owner: (dataDir) => run('owner', dataDir),
@@ -33,4 +34,4 @@ export function systemd({ unit, sighup = true }: SystemdService): ServiceManager
 export const systemdUnitOf = (service: Service): string | undefined =>
   service.manager === 'systemd' ? service.unit : undefined
 
-const scripts = managerScripts('systemd', 'log', 'owner', 'variables')
+const scripts = managerScripts('systemd', 'owner', 'variables')

@@ -98,7 +98,7 @@ export async function readUnitProperty(host: RemoteHost, unit: string, name: str
   return output.trim().replace(`${name}=`, '')
 }
 
-const unitFunctions = shellScript('etcd/access/managers/systemd/flush-function.sh')
+const unitFunctions = shellScript('host/systemd/flush-function.sh')
 
 /** Arguments: unit path, marker file. */
 const installScript = String.raw`${unitFunctions}

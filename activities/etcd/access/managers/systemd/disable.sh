@@ -4,7 +4,7 @@
 
 unit=$1
 . ./functions.sh
-. ./flush-function.sh
+. ../../../../host/systemd/flush-function.sh
 
 look
 [ "$load" != not-found ] || missing

@@ -9,31 +9,16 @@
 
 unit=$1
 . ./functions.sh
+. ../../../../host/systemd/start-functions.sh
 
 ! fenced || fail "etcd is fenced on this host ($fence, or masked)"
 [ "$load" != not-found ] || missing
-# Stop a crash-looping unit first, so that its earlier restarts are not attributed to this start.
-case $active/$sub in activating/auto-restart*) systemctl stop "$unit" || exit 1 ;; esac
-before=$restarts
-[ "$active" = active ] || { before=0; systemctl reset-failed "$unit" 2>/dev/null; }
-steady=0 enough=6 waited=0
+prepare_start
 if [ "$type" = notify ]; then
   timeout 20 systemctl start "$unit" 2>/dev/null
-  enough=1 waited=100
+  await_steady etcd 1 0
 else
   systemctl start --no-block "$unit" || exit 1
+  await_steady etcd 6 100
 fi
-while :; do
-  look
-  [ "$restarts" -le "$before" ] || fail "the service failed after starting, and systemd keeps restarting it ($result)"
-  case $active/$sub in
-    activating/auto-restart*) fail "the service failed after starting, and systemd keeps restarting it ($result)" ;;
-    active/* | reloading/*) steady=$((steady + 1)) ;;
-    activating/*) steady=0 ;;
-    *) case $job in '' | 0) fail "etcd is not running after being started: $active ($sub), $result" ;; esac ;;
-  esac
-  if [ "$steady" -ge "$enough" ] || [ "$waited" -ge 100 ]; then break; fi
-  sleep 0.2 2>/dev/null || sleep 1
-  waited=$((waited + 1))
-done
 exit 0

@@ -5,6 +5,6 @@
 #
 # systemctl does not flush them. Source: systemd, `create_symlink` in src/shared/install.c.
 
-. ../../../../host/files/durable-functions.sh
+. ../files/durable-functions.sh
 
 flush_links() { flush /etc/systemd/system/*.wants /etc/systemd/system/*.requires /etc/systemd/system; }
