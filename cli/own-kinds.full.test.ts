@@ -13,8 +13,8 @@ async function lintAndTest(actions: string, runbooks: string, ...more: readonly 
   return (await quorate(['test', runbooks], own)).out
 }
 
-test('the example for Redis is valid, and its tests pass', async () => {
-  const example = resolve(__dirname, '../examples/redis')
+test.each(['redis', 'zookeeper'])('the example for %s is valid, and its tests pass', async (name) => {
+  const example = resolve(__dirname, '../examples', name)
   expect(
     await lintAndTest(join(example, 'actions'), join(example, 'runbooks'), join(example, 'inventory.yaml')),
   ).toMatch(/[1-9] passed, 0 failed$/)

@@ -19,7 +19,8 @@ import { diagnoseKind, type MemberReport } from './kind-findings.ts'
 /** Builds a cluster kind from a user-defined file. The kind's safety rule covers the members in the inventory. */
 export function kindFrom(kind: CustomKind, actions: ReadonlyMap<string, Action>): ClusterKind {
   const { title, rule } = kind
-  const [member, spare] = [actionNamed(actions, kind.member), actionNamed(actions, kind.spare)]
+  const member = actionNamed(actions, kind.member)
+  const spare = kind.spare === undefined ? undefined : actionNamed(actions, kind.spare)
   const reportsOf = (context: ActionContext, cluster: Cluster) =>
     Promise.all(
       Object.entries(cluster.members).map(([name, host]) =>
@@ -56,7 +57,7 @@ export function kindFrom(kind: CustomKind, actions: ReadonlyMap<string, Action>)
           members: seen,
           refusals: [
             ...refusalsByRule(rule, seen, host),
-            ...(matters ? await ownWord(context, spare, place, serves) : []),
+            ...(matters && spare ? await ownWord(context, spare, place, serves) : []),
           ],
         }
       })

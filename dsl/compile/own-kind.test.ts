@@ -37,6 +37,14 @@ test('names the two actions that look at a member', () => {
   })
 })
 
+test('needs no action that is asked before a disruption', () => {
+  const read = readCustomKind('mq.yaml', 'kind: 1\nname: mq\ntitle: MQ\nmember: mq.member\n', catalogue)
+  expect(read).toEqual({
+    ok: true,
+    value: { file: 'mq.yaml', name: 'mq', title: 'MQ', rule: 'majority', member: 'mq.member' },
+  })
+})
+
 test.each([
   ['primary', /mq.member must have an output "leader"/],
   ['{ atLeast: 0 }', /\b1\b/],

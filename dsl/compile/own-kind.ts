@@ -66,8 +66,9 @@ export const ownKindSchema = z.strictObject({
   spare: z
     .string()
     .describe(
-      'A read action that asks the managed system whether it can currently tolerate losing the member on `host`. Outputs: spare (boolean) and why (string).',
-    ),
+      'A read action that asks the managed system whether it can currently tolerate losing the member on `host`. Outputs: spare (boolean) and why (string). Without it, only the health of the members and `rule` decide.',
+    )
+    .optional(),
   findings: z
     .record(
       z.string().regex(/^[a-z][a-z0-9-]{0,62}$/, {
@@ -100,6 +101,7 @@ export function readCustomKind(file: string, text: string, catalogue: Catalogue)
       : outputs
   const problems = (['member', 'spare'] as const).flatMap((key): readonly Problem[] => {
     const name = shaped.value[key]
+    if (name === undefined) return []
     const action = catalogue.get(name)
     const message = action === undefined ? `Unknown action "${name}".` : whyUnfit(action, needed[key])
     if (message === undefined) return []

@@ -1,0 +1,4 @@
+kind: 1
+name: zookeeper
+title: ZooKeeper
+member: zookeeper.member
