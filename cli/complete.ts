@@ -61,7 +61,7 @@ async function firstArguments(
   const first = /^\[?([\w|]+)/.exec(usage)?.[1] ?? ''
   if (first === 'RUNBOOK' || name === 'runbooks') return runbookNames(environment)
   if (first !== 'RUN') return first.includes('|') ? first.split('|') : []
-  if (name.startsWith('audit '))
+  if (name.startsWith('audit ') || name === 'logs')
     return withRecord({ environment }, async (store) =>
       (await store.runs({ limit: 50 })).runs.map(({ workflow }) => workflow),
     )

@@ -42,11 +42,13 @@ export async function watchToEnd(
 ): Promise<ExitCode> {
   const json = flags.on('json')
   const { follow } = await import('./view/follow.ts')
+  const { followOutput } = await import('./recent-output.ts')
   const { decide } = await import('../client/decide.ts')
   return withInterrupt(async (interrupt, abort) => {
     const last = await follow(connection, id, {
       terminal,
       json,
+      output: followOutput({ environment }),
       untilWaiting: json || !terminal.live,
       signal: AbortSignal.any([interrupt, ...(local ? [local.leave.signal] : [])]),
       controls: {

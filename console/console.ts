@@ -13,6 +13,7 @@ import { formPage, runbooksPage } from './form-page.ts'
 import { redirect, type Session, logOut, loggedInUser } from './login.ts'
 import { beginPlan, planPage, startPlanned } from './plan-page.ts'
 import { decideOnRun, livePage } from './run-page.ts'
+import { logsPage } from './run-output.ts'
 import { script } from './script.ts'
 import { beginVisit, Forbidden, type Visit, type ConsoleParts } from './visit.ts'
 import { waitingPage, waitingCount } from './waiting-page.ts'
@@ -39,6 +40,7 @@ const routes: ReadonlyMap<string, Handler> = new Map([
   ['POST plans/*', startPlanned],
   ['GET live/*', livePage],
   ['POST live/*', decideOnRun],
+  ['GET logs/*', logsPage],
   ['GET waiting', waitingPage],
 ])
 

@@ -19,6 +19,7 @@ import { valueIn } from './fields.ts'
 import { redirect } from './login.ts'
 import { linesHtml, live, membersHtml, reloading } from './markup.ts'
 import { questionHtml } from './question.ts'
+import { latestOutputHtml } from './run-output.ts'
 import type { Visit } from './visit.ts'
 import { unconfirmedText } from '../views/run/unconfirmed.ts'
 import { listedState } from '../views/run/headline.ts'
@@ -66,6 +67,7 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
       open && sight && [html`<h2>${standingText(sight, nowMs)}</h2>`, membersHtml(sight.members, nowMs)],
     ),
     part('steps', steps.all.length > 0 && html`<div class="card">${stepsHtml(steps, run, nowMs)}</div>`),
+    part('output', await latestOutputHtml(visit, run)),
     part('controls', controlsOf(visit, run)),
     part(
       'time',
@@ -76,6 +78,7 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
     ),
     html`<nav class="pages" aria-label="This run">
       ${run.cluster && html`<a href="${consolePage('', 'clusters', run.cluster)}">Cluster ${run.cluster}</a>`}
+      <a href="${consolePage('', 'logs', id)}">Log and variables</a>
       <a href="${runPath(status?.run.key ?? id)}">Report</a>
       ${link && html`<a href="${link}">Open in the Temporal UI</a>`}
     </nav>`,

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { redactShapes } from '../activities/common/redact/shapes.ts'
+import { redactShapes } from '../dsl/util/secret-shapes.ts'
 import { sourceFiles } from './support/import-rules.ts'
 
 /** The redactor treats the word after "password:" as a secret, so no Quorate message can have that form. */

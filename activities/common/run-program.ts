@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { ActionError } from './failure.ts'
+import { asPieces, type OnPrint } from './output-piece.ts'
 
 export interface LocalCommand {
   readonly argv: readonly string[]
@@ -8,6 +9,7 @@ export interface LocalCommand {
   readonly directory: string
   /** True if the program is read-only. Only read-only programs run during planning. */
   readonly reads: boolean
+  readonly onPrint?: OnPrint | undefined
 }
 
 export interface ProgramResult {
@@ -32,7 +34,7 @@ export function basicVariables(): NodeJS.ProcessEnv {
  * processes are killed.
  */
 export function runProgram(
-  { argv: [file = '', ...args], stdin = '', directory: cwd }: LocalCommand,
+  { argv: [file = '', ...args], stdin = '', directory: cwd, onPrint }: LocalCommand,
   signal: AbortSignal,
 ): Promise<ProgramResult> {
   return new Promise((resolve, reject) => {
@@ -47,9 +49,11 @@ export function runProgram(
         // The process has already exited.
       }
     }
+    const onChunk = onPrint && asPieces(onPrint)
     let bytes = 0
     for (const stream of ['stdout', 'stderr'] as const)
       child[stream].on('data', (chunk: Buffer) => {
+        onChunk?.(stream, chunk)
         bytes += chunk.length
         if (bytes <= longestOutput) output[stream].push(chunk)
         else kill()

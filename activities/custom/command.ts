@@ -1,6 +1,7 @@
 import { WrongResult } from '../../dsl/program/returned.ts'
 import type { Json } from '../../dsl/util/json.ts'
-import type { ActionContext } from '../engine/action/action.ts'
+import type { OnPrint } from '../common/output-piece.ts'
+import type { ActionContext, OutputSource } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import { endOfStdout } from '../host/ssh/cut-output.ts'
@@ -46,9 +47,23 @@ export async function runIfCheckPasses(
 }
 
 const look = ({ host, command }: CustomCommand, context: ActionContext): Promise<Exited> =>
-  context
-    .host(host)
-    .exec({ ...command, reads: true, privileged: true, keepsEnd: true, timeoutMs: context.timeoutMs })
+  withOutputShown(context, { host, received: command.received }, (onPrint) =>
+    context.host(host).exec({
+      ...command,
+      onPrint,
+      reads: true,
+      privileged: true,
+      keepsEnd: true,
+      timeoutMs: context.timeoutMs,
+    }),
+  )
+
+/** Runs a command, and adds what it prints to the log of its step, if it has one. */
+export const withOutputShown = <Ended>(
+  { showOutput }: ActionContext,
+  source: OutputSource,
+  run: (onPrint?: OnPrint) => Promise<Ended>,
+): Promise<Ended> => (showOutput ? showOutput(source, run) : run())
 
 /** Runs a command only once, even if the connection or the worker fails partway through. */
 export async function runChanging(asked: CustomCommand, context: ActionContext): Promise<Result> {
@@ -56,7 +71,9 @@ export async function runChanging(asked: CustomCommand, context: ActionContext):
   const limited = { shown: argv, ...command, argv: ['timeout', ...limitsOf(context.timeoutMs), ...argv] }
   const { signal } = context
   const redactor = secrets.including(command.received)
-  const job = context.host(asked.host).job(jobKey(context), limited, { signal })
+  const job = withOutputShown(context, { host: asked.host, received: command.received }, (onPrint) =>
+    context.host(asked.host).job(jobKey(context), { ...limited, onPrint }, { signal }),
+  )
   const ended = await job.catch((error: unknown) => {
     if (error instanceof JobFailed) return error.printed
     throw withoutSecrets(error, redactor)

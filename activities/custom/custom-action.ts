@@ -10,7 +10,14 @@ import { asJson } from '../common/as-json.ts'
 import { InputError } from '../common/failure.ts'
 import { parsedJson } from '../common/redact/returned.ts'
 import { resolveSecret } from '../common/redact/secret-value.ts'
-import { type CustomCommand, parseResult, resultOf, runChanging, runReading } from './command.ts'
+import {
+  type CustomCommand,
+  parseResult,
+  resultOf,
+  runChanging,
+  runReading,
+  withOutputShown,
+} from './command.ts'
 import { withVariables } from './command-input.ts'
 import { commandLineOf } from './script-command.ts'
 import { inventoryVariables } from './inventory-variables.ts'
@@ -86,7 +93,10 @@ async function perform(own: CustomAction, inputs: Values, context: ActionContext
   const command = await commandFrom(own, inputs, context)
   if (on === 'host') return (await (reads ? runReading : runChanging)(command, context)).returned
   const program = { ...command.command, reads, directory: dirname(own.file) }
-  return (await resultOf(command, await context.program(program))).returned
+  const ended = await withOutputShown(context, { received: program.received }, (onPrint) =>
+    context.program({ ...program, onPrint }),
+  )
+  return (await resultOf(command, ended)).returned
 }
 
 async function commandFrom(

@@ -81,6 +81,13 @@ export interface EventData {
   readonly 'command.done': CommandEnded
   readonly 'command.failed': CommandEnded
   readonly 'command.unknown': CommandEnded
+  readonly 'output.printed': {
+    readonly execution: string
+    readonly stream: 'stdout' | 'stderr'
+    readonly from: number
+    readonly lines: readonly string[]
+    readonly sizes: readonly number[]
+  }
   readonly 'etcd.begun': { readonly call: string; readonly request: Json }
   readonly 'etcd.done': { readonly call: string } & Timed
   readonly 'etcd.failed': { readonly call: string } & Failed & Timed

@@ -132,7 +132,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
     data: { availability: 'how long clients could not write or read' },
   },
   'action.begun': {
-    when: 'An action with an effect is about to start. A read-only action writes this event together with its outcome.',
+    when: 'An action with an effect is about to start. A read-only action writes this event together with its first output or its outcome.',
     data: {
       effect: '`read`, `change`, `disrupt` or `destroy`',
       with: 'input of the action',
@@ -186,6 +186,17 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
     data: commandEnded,
   },
   'command.unknown': { when: 'No exit code was received, so the command may have run.', data: commandEnded },
+  'output.printed': {
+    when: 'A custom command printed these lines. [`quorate logs`](../how-to/run.md#see-inside-a-run) shows them.',
+    data: {
+      execution:
+        'identifies one start of the command. A worker that attaches to a job records its lines again, under the same ID',
+      stream: '`stdout` or `stderr`',
+      from: 'the position of the first line in the stream, in bytes. Whatever no event covers was left out',
+      lines: 'consecutive lines, redacted, without colours and line breaks',
+      sizes: 'the number of bytes that each line had in the stream',
+    },
+  },
   'etcd.begun': {
     when: 'A call that changes something is about to be sent.',
     data: { ...call, request: 'the request, redacted, with digests instead of long values' },

@@ -29,8 +29,8 @@ export function createSqlStore(database: Database, isSnapshot = false): Archive 
     most: MAX_CALLS_PER_BATCH,
     isItemError: isEventError,
   })
-  const eventRows = (run: string): AsyncIterable<Row> =>
-    rowsInOrder(database, { select: '* from events', key: 'seq', run, pageSize: 200 })
+  const eventRows = (run: string, after?: number): AsyncIterable<Row> =>
+    rowsInOrder(database, { select: '* from events', key: 'seq', run, after, pageSize: 200 })
   const checkpointRows = (run?: string, after?: number): AsyncIterable<Row> =>
     rowsInOrder(database, { select: '* from checkpoints', key: 'n', run, after, pageSize: 200 })
 
@@ -62,8 +62,8 @@ export function createSqlStore(database: Database, isSnapshot = false): Archive 
     runs: (query = {}) => readRunsPage(database, query),
     runKinds: () => runKinds(database),
     recentRuns: (depth, cluster) => recentRuns(database, depth, cluster),
-    async *events(run) {
-      for await (const row of eventRows(run)) yield storedEvent(database, row)
+    async *events(run, after) {
+      for await (const row of eventRows(run, after)) yield storedEvent(database, row)
     },
     async eventsNamed(run, names) {
       const sql = `select text, hash from events where run = ? and name in (${placeholders(names)}) order by seq`

@@ -72,6 +72,7 @@ for (const { kind, newPlace, describe } of stores) {
       const events = await all(store.events('r1'))
       expect(events.map(({ event }) => event.seq)).toEqual([1, 2, 3, 4, 5, 6])
       expect(events.map(({ event }) => event.name).at(-1)).toBe('run.ended')
+      expect(await all(store.events('r1', 4))).toEqual(events.slice(4))
       let prev = noHash
       for (const { event, text, hash } of events) {
         expect(JSON.parse(text)).toEqual(event)

@@ -14,8 +14,8 @@ export interface Store {
   blob(sha256: string): Promise<Uint8Array | undefined>
   /** Lists runs, newest first. */
   runs(query?: RunQuery): Promise<RunPage>
-  /** Reads the events of a run in order. `run` is the run's key. */
-  events(run: string): AsyncIterable<StoredEvent>
+  /** Reads the events of a run in order. `run` is the run's key. `after` skips those up to that `seq`. */
+  events(run: string, after?: number): AsyncIterable<StoredEvent>
   /** Reads checkpoints, oldest first, optionally limited to those of `run` or those numbered above `after`. */
   checkpoints(run?: string, after?: number): AsyncIterable<StoredCheckpoint>
   close(): Promise<void>

@@ -81,6 +81,11 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     { guard: 'quorum', refusal: 'two are down', by: 'ben', comment: 'I know', reason: 'r' },
     'ben overrode the guard "quorum": I know; the guard reported: two are down',
   ],
+  [
+    'output.printed',
+    { execution: 'a', stream: 'stdout', from: 0, lines: ['a', 'b'], sizes: [2, 2] },
+    'printed 2 lines to stdout: b',
+  ],
   ['command.begun', { ...command, kind: 'job' }, 'running job systemctl restart etcd'],
   [
     'command.begun',

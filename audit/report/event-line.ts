@@ -87,6 +87,8 @@ function sentence(event: AuditEvent): string {
     case 'command.failed':
     case 'command.unknown':
       return command(event.name, event.data)
+    case 'output.printed':
+      return `printed ${counted(event.data.lines.length, 'line')} to ${event.data.stream}${after(event.data.lines.at(-1))}`
     case 'etcd.begun':
       return `calling etcd: ${event.data.call}`
     case 'etcd.done':

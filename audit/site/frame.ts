@@ -28,6 +28,7 @@ export const recordLinks: Frame['links'] = [
 const parents: Readonly<Record<string, string>> = {
   '/compare': '/runs',
   '/live': '/runs',
+  '/logs': '/runs',
   '/plans': '/runbooks',
   '/clusters': '/',
 }

@@ -17,6 +17,7 @@ import { labHosts } from './lab/hosts.ts'
 import { link } from './link.ts'
 import { key } from './key.ts'
 import { lint } from './lint.ts'
+import { logs } from './logs.ts'
 import { orLocal, withInventoryCheck } from './local.ts'
 import { newCommand } from './new.ts'
 import { plan } from './plan.ts'
@@ -57,6 +58,7 @@ export const commands: readonly ResolvedCommand[] = [
   orLocal('lists', runs),
   orLocal('shows', show),
   orLocal('continues', watch),
+  orLocal('shows', logs),
   withInventoryCheck(fleet),
   withInventoryCheck(schedule),
   withInventoryCheck(schedules, 'lists'),

@@ -83,7 +83,7 @@ function listed(commands: readonly ResolvedCommand[]): string {
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Try it': ['demo', 'up', 'down', 'lab'],
   Start: ['runbooks', 'plan', 'run', 'fleet', 'link'],
-  Watch: ['runs', 'show', 'watch', 'serve'],
+  Watch: ['runs', 'show', 'watch', 'logs', 'serve'],
   Answer: ['approve', 'reject', 'confirm', 'answer', 'retry', 'skip', 'rollback', 'abort'],
   Stop: ['pause', 'resume', 'cancel'],
   Repeat: ['schedule', 'schedules', 'unschedule'],

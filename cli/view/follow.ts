@@ -1,6 +1,7 @@
 import type { TemporalConnection } from '../../client/connection.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import { watchRun } from '../../client/watch-run.ts'
+import type { RecentOutput } from '../recent-output.ts'
 import { lineWriter } from './plain-lines.ts'
 import { type Controls, liveRenderer, type RunRenderer } from './live.ts'
 import { jsonLineWriter } from './run-lines.ts'
@@ -14,6 +15,8 @@ export interface FollowOptions {
   readonly silent?: boolean
   /** Handlers for keypresses in a terminal. If omitted, keys have no effect. */
   readonly controls?: Controls
+  /** The source of the lines that a terminal shows below the steps. */
+  readonly output?: RecentOutput
   /** Also returns when the run is waiting for a decision. */
   readonly untilWaiting: boolean
   readonly signal: AbortSignal
@@ -34,6 +37,7 @@ export async function follow(
     const pace = isLog ? { everyMs: LOG_EVERY_MS } : {}
     for await (const sight of watchRun(connection, id, { signal: options.signal, ...pace })) {
       if (sight.kind === 'seen') last = sight.run
+      if (last?.open === false) await show?.catchUp?.(last)
       show?.see(last, sight.kind === 'unreachable' ? sight.sinceMs : undefined)
       if (options.untilWaiting && last !== undefined && waitsForPerson(last)) break
     }
@@ -53,9 +57,9 @@ export function waitsForPerson({ open, status }: RunSnapshot): boolean {
   return open && (status?.view.phase === 'waiting' || status?.view.phase === 'paused')
 }
 
-function rendererFor({ terminal, json, controls }: FollowOptions): RunRenderer {
+function rendererFor({ terminal, json, controls, output }: FollowOptions): RunRenderer {
   if (json === true) return jsonRenderer(terminal)
-  return terminal.live ? liveRenderer(terminal, controls) : logRenderer(terminal)
+  return terminal.live ? liveRenderer(terminal, controls, output) : logRenderer(terminal)
 }
 
 function jsonRenderer(terminal: Terminal): RunRenderer {

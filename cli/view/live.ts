@@ -11,6 +11,7 @@ import {
   type Prompt,
   withRun,
 } from './prompt.ts'
+import type { RecentOutput } from '../recent-output.ts'
 import { rateMeter } from './rates.ts'
 import { openScreen } from './screen.ts'
 import { fittedStyled, styled, type Terminal } from './terminal.ts'
@@ -23,6 +24,8 @@ import { messageOf } from '../../dsl/util/text.ts'
 export interface RunRenderer {
   /** Called after each poll. `unreachableSinceMs` is set while Temporal is unreachable. */
   see(run: RunSnapshot | undefined, unreachableSinceMs: number | undefined): void
+  /** Called before `see` for a finished run, whose view is not redrawn. */
+  catchUp?(run: RunSnapshot): Promise<void>
   end?(): void
 }
 
@@ -39,7 +42,7 @@ export interface Controls {
  * Shows a run in a terminal. Redraws ten times a second, so that durations keep counting between polls. If `controls`
  * is set, the user can make decisions with single keys.
  */
-export function liveRenderer(terminal: Terminal, controls?: Controls): RunRenderer {
+export function liveRenderer(terminal: Terminal, controls?: Controls, output?: RecentOutput): RunRenderer {
   const screen = openScreen(terminal)
   const rates = rateMeter()
   let seen: RunSnapshot | undefined
@@ -61,11 +64,12 @@ export function liveRenderer(terminal: Terminal, controls?: Controls): RunRender
       prompt.kind === 'idle' && prompt.said?.bad === false && Date.now() - promptedMs > ANSWER_SHOWN_MS
     if (isOld) prompt = idle
     const { columns, rows } = terminal.size()
+    const printed = seen.status && output?.of(seen.status.run.key)
     const options = { columns, colour: terminal.colour, now: Date.now(), unreachableSinceMs: silentSinceMs }
     // A finished run is shown in full, because it is not redrawn.
-    if (!seen.open) return screen.draw(renderView(seen, options), columns)
+    if (!seen.open) return screen.draw(renderView(seen, options, printed), columns)
     const asked = keys === undefined ? [] : promptLines(prompt, seen, options)
-    const view = renderView(seen, { ...options, rows: rows - asked.length })
+    const view = renderView(seen, { ...options, rows: rows - asked.length }, printed)
     const ask = seen.status?.view.waiting?.ask
     const room = rows - 1 - asked.length
     let lines = [...view, ...asked]
@@ -113,7 +117,12 @@ export function liveRenderer(terminal: Terminal, controls?: Controls): RunRender
       if (now !== prompt) setPrompt(now)
       draw()
     },
+    async catchUp({ status }) {
+      if (status) output?.of(status.run.key)
+      await output?.close()
+    },
     end() {
+      void output?.close()
       clearInterval(timer)
       stopListening?.()
       screen.end()

@@ -375,3 +375,18 @@ test('outputs that are lists of texts are read line by line, tables as they are'
     '  moved     {"etcd-1":"h4"}',
   ])
 })
+
+test.each([
+  [undefined, ['  copy h1 | one ‹1B›[2J', '  copy h1 ! two']],
+  [20, ['  copy h1 | one ‹1B›[2J', '  copy h1 ! two']],
+  [12, ['  copy h1 ! two']],
+  [10, []],
+])('with %s rows, the newest output gets the rows that the steps can spare', (rows, shown) => {
+  const place = { kind: 'line', at: '', step: 'copy', host: 'h1' } as const
+  const lines = renderView(running, { ...options, ...(rows && { rows }) }, [
+    { ...place, stream: 'stdout', text: 'one \u001b[2J' },
+    { ...place, stream: 'stderr', text: 'two' },
+  ])
+  expect(lines.filter((line) => line.startsWith('  copy h1'))).toEqual(shown)
+  expect(lines.length).toBeLessThan(rows ?? Infinity)
+})

@@ -1,3 +1,4 @@
+import type { OutputEntry } from '../../audit/report/run-log.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import { recoveryFacts, wordingText } from '../../views/recovery.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
@@ -19,13 +20,18 @@ import { progressBar, progressText } from './view-progress.ts'
 import { waitingLines } from './view-waiting.ts'
 import { phaseAppearances, stepAppearances, stepNotes, reachText } from '../../views/run/run.ts'
 import { toneStyles, writeLines } from './view-lines.ts'
+import { tailLines } from './log-lines.ts'
 import { shortId } from './short-id.ts'
 import { type RunLayout, runLayout } from '../../views/run/layout.ts'
 import { splitOutputs } from '../../views/run/outputs.ts'
 import { lineText } from '../../views/run/lines.ts'
 
 /** Formats a run for display: its state, its steps and, if it is waiting, the commands for making a decision. */
-export function renderView(run: RunSnapshot, options: ViewOptions): readonly string[] {
+export function renderView(
+  run: RunSnapshot,
+  options: ViewOptions,
+  printed: readonly OutputEntry[] = [],
+): readonly string[] {
   const layout = runLayout(run)
   const head = [...writeLines(layout.headline, options), ...headLines(run, layout, options)]
   const brief = options.rows !== undefined && options.rows < ROOMY_ROWS
@@ -42,8 +48,13 @@ export function renderView(run: RunSnapshot, options: ViewOptions): readonly str
   ]
   const room =
     options.rows === undefined ? Infinity : Math.max(3, options.rows - head.length - tail.length - 1)
-  return [...head, ...stepLines(run, layout.steps, options, room), ...tail]
+  // The output gets only the rows that the steps and the question can spare.
+  const spare = room - Math.min(layout.steps.all.length + 1, LEAST_STEP_ROWS) - 2
+  const output = tailLines(run.id, spare > 0 ? printed.slice(-spare) : [], options)
+  return [...head, ...stepLines(run, layout.steps, options, room - output.length), ...output, ...tail]
 }
+
+const LEAST_STEP_ROWS = 6
 
 /** On a terminal with fewer rows, the members share one line. */
 const ROOMY_ROWS = 20

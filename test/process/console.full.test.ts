@@ -33,6 +33,25 @@ outputs:
   given: \${{ [inputs.member, inputs.time] + inputs.off }}
 `
 
+const prints = `runbook: 1
+name: prints
+title: Print while working
+inputs:
+  until: { type: string }
+steps:
+  - set: { mode: gentle }
+  - id: work
+    uses: host.run.change
+    with:
+      host: h1
+      env: { UNTIL: '\${{ inputs.until }}' }
+      run: |
+        printf '<b>one</b> \\033[2J password=hunter2\\n'
+        echo careful >&2
+        until [ -e "$UNTIL" ]; do sleep 0.1; done
+        echo two
+`
+
 /**
  * The console in Chromium, with a real OpenID provider, a policy that requires signed decisions, and a real cluster.
  */
@@ -129,6 +148,7 @@ outputs:
     writeFileSync(join(directory, 'policy.yaml'), stringify(policy))
     mkdirSync(join(directory, 'runbooks'))
     writeFileSync(join(directory, 'runbooks/asks.yaml'), asks)
+    writeFileSync(join(directory, 'runbooks/prints.yaml'), prints)
     const shared = {
       QUORATE_POLICY: join(directory, 'policy.yaml'),
       QUORATE_RUNBOOKS: join(directory, 'runbooks'),
@@ -176,6 +196,38 @@ outputs:
     await button(page, 'Done').press('Enter')
     await page.getByText('2027-03-01T02:00:30Z').waitFor()
     expect(await textOf(page)).toMatch(/done.*etcd-2\s+2027-03-01T02:00:30Z\s+h3.*ada \(verified\)/s)
+  })
+
+  test('what a step prints appears as text on the pages and in `quorate logs`, for those who can view the run', async () => {
+    const released = join(directory, 'released')
+    const ada = await logIn('ada', '/runbooks/prints', phone)
+    await ada.getByLabel('until').fill(released)
+    await button(ada, 'Plan').click()
+    await button(ada, /^Start/).click()
+    const first = 'work h1 | <b>one</b> ‹1B›[2J password=‹redacted password›'
+    await ada.getByText(first).waitFor()
+    await expectUsable(ada, 'output-phone')
+    const id = ada.url().split('/').at(-1) ?? ''
+    const following = quorateProcess(['logs', id, '--follow', '--values'], settings)
+    writeFileSync(released, '')
+    await ada.getByText('work h1 | two').waitFor()
+    const { code, out } = await following
+    expect([code, out.match(/work h1 [|!].*/g)?.toSorted()]).toEqual([
+      0,
+      ['work h1 ! careful', first, 'work h1 | two'],
+    ])
+    expect(out).toMatch(/input host: "h1".*result exitCode: 0.*vars\.mode: "gentle"/s)
+
+    await ada.getByRole('link', { name: 'Log and variables' }).click()
+    await ada.getByText('Result', { exact: true }).first().click()
+    expect(await textOf(ada)).toMatch(/vars\.mode: "gentle".*<b>one<\/b>.*exitCode: 0/s)
+    await expectUsable(ada, 'log-phone')
+    const policyFile = join(directory, 'policy.yaml')
+    const policy = readFileSync(policyFile, 'utf8')
+    writeFileSync(policyFile, policy.replace('- name: operators\n', '$&    runbooks: etcd-*\n'))
+    const hidden = await ada.reload().finally(() => writeFileSync(policyFile, policy))
+    expect(hidden?.status()).toBe(404)
+    await ada.close()
   })
 
   test('the page of a cluster shows a deletion, and its button plans the restore', async () => {

@@ -37,7 +37,7 @@ export const reportPage = (base: string, run: string): string =>
 /** The console URL of a run or of a runbook's form. If `base` is "", the result is just a path. Its query is kept. */
 export const consolePage = (
   base: string,
-  kind: 'live' | 'runbooks' | 'plans' | 'clusters' | 'history',
+  kind: 'live' | 'logs' | 'runbooks' | 'plans' | 'clusters' | 'history',
   name: string,
 ): string => base.replace(/\/*(\?.*)?$/, (_, query = '') => `/${kind}/${encodeURIComponent(name)}${query}`)
 

@@ -1,6 +1,6 @@
 import type { Json } from '../../../dsl/program/program.ts'
 import { encodedForms, leastLength } from './encodings.ts'
-import { isSecretField, marker, redactArgv, redactShapes } from './shapes.ts'
+import { marker, redactArgv, redactJson, redactShapes } from '../../../dsl/util/secret-shapes.ts'
 
 /** Secrets as pairs of name and value. */
 export type NamedSecrets = readonly (readonly [name: string, value: string])[]
@@ -49,6 +49,17 @@ export function createSecrets() {
      */
     including: (received: NamedSecrets = []): SecretFilter =>
       redactorOf((given, cut) => withoutShortSecrets(text(given, cut), received)),
+    /** Like `including`, for text that is redacted line by line. It also redacts each line of a secret that has several. */
+    byLine(received: NamedSecrets = []): SecretFilter {
+      const lines = [...names]
+        .filter(([value]) => /[\r\n]/.test(value))
+        .flatMap(([value, name]) =>
+          value.split(/[\r\n]+/).map((line) => ({ text: line.trim(), mark: marker(name) })),
+        )
+        .filter((line) => line.text.length >= leastInWord)
+        .toSorted((a, b) => b.text.length - a.text.length)
+      return redactorOf((given, cut) => withoutShortSecrets(replaced(text(given, cut), lines), received))
+    },
     argv: (argv: readonly string[]) => redactArgv(argv.map(known)),
     /** Returns the names of the known secrets that occur in a string. */
     named: (given: string): readonly string[] =>
@@ -130,26 +141,4 @@ function withoutCutSecrets(text: string, needles: readonly Needle[]): string {
     }
   }
   return from === 0 && to === text.length ? text : `${before}${text.slice(from, Math.max(from, to))}${after}`
-}
-
-function redactJson<Value extends Json | object>(
-  value: Value,
-  text: (given: string) => string,
-  keys: boolean,
-): Value {
-  const walk = (part: unknown): unknown => {
-    if (typeof part === 'string') return text(part)
-    if (Array.isArray(part))
-      return part.every((word) => typeof word === 'string') ? words(part) : part.map(walk)
-    if (typeof part !== 'object' || part === null) return part
-    return Object.fromEntries(
-      Object.entries(part).map(([key, field]) => [
-        keys ? text(key) : key,
-        typeof field === 'string' && isSecretField(key, field) ? marker(key) : walk(field),
-      ]),
-    )
-  }
-  const words = (list: readonly string[]): readonly string[] => redactArgv(list.map((word) => text(word)))
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only the content of strings changes
-  return walk(value) as Value
 }

@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import type { OnPrint } from '../../common/output-piece.ts'
+import type { NamedSecrets } from '../../common/redact/secrets.ts'
 import { cached } from '../../../dsl/util/cached.ts'
 import type { ActionSpec, JsonSchema, PreconditionSpec, NameKind } from '../../../dsl/program/action-spec.ts'
 import type { ClusterModel } from '../../../dsl/inventory/cluster-model.ts'
@@ -111,6 +113,20 @@ export interface ActionContext extends SystemClients {
   readonly signal: AbortSignal
   /** Reports the progress of a long-running action to users who are watching the run. */
   progress(progress: Progress): void
+  /** Set for the action of a step in a run, but not for its guards, nor in a plan. */
+  readonly showOutput?: ShowOutput
+}
+
+/** Runs a user's command, and adds what it prints to the log of the step. */
+export type ShowOutput = <Result>(
+  source: OutputSource,
+  run: (onPrint: OnPrint) => Promise<Result>,
+) => Promise<Result>
+
+export interface OutputSource {
+  /** Missing for a program on the worker's machine. */
+  readonly host?: string
+  readonly received?: NamedSecrets | undefined
 }
 
 /** The input of the `quorateActivity` workflow, plus the job key. */

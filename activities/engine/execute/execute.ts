@@ -254,7 +254,8 @@ async function runOnce(
   signal: AbortSignal,
 ): Promise<ActionEnd> {
   const context = await contextFor(execution, signal)
-  const found = await asked.probe?.(context)
+  const own = withStepLog(execution, context)
+  const found = await asked.probe?.(own)
   if (found !== undefined) return { name: 'action.found', output: asJson(found) }
   const { action, request, attempt } = execution
   const { inventory } = context
@@ -266,11 +267,17 @@ async function runOnce(
   try {
     await requirePreconditions(prepared, context)
     await recordGuard(execution, prepared, await runGuards(action, prepared, context, execution.environment))
-    return { name: 'action.done', output: asJson(await prepared.run(context)) }
+    return { name: 'action.done', output: asJson(await prepared.run(own)) }
   } finally {
     release()
   }
 }
+
+/** Guards can run the commands of a custom kind, but only the step's own commands belong in its log. */
+const withStepLog = ({ record }: ActionExecution, context: ActionContext): ActionContext => ({
+  ...context,
+  showOutput: record.showOutput,
+})
 
 /** Records that the guard passed, or which refusals an operator overrode. */
 async function recordGuard(
@@ -296,7 +303,8 @@ async function runGate(execution: ActionExecution, prepared: PreparedAction, gat
     const ms = Math.min(limitMs, action.timeoutMs)
     const output = await withinTime(
       { ms, signal: attempt.signal },
-      async (signal) => asJson(await prepared.run(await contextFor(execution, signal))),
+      async (signal) =>
+        asJson(await prepared.run(withStepLog(execution, await contextFor(execution, signal)))),
       timedOut(action, ms),
     )
     record.saw(output)

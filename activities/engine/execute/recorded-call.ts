@@ -1,12 +1,13 @@
 import type { EventData } from '../../../audit/record/event.ts'
 import { acceptsWrites } from '../../../views/recovery.ts'
 import type { Json } from '../../../dsl/program/program.ts'
-import { recordOf } from '../../../dsl/util/json.ts'
+import { defined, recordOf } from '../../../dsl/util/json.ts'
 import type { ActionRequest, FailureKind } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
 import { asJson } from '../../common/as-json.ts'
 import { ActionError, refusalFields, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
 import { attemptLog, type Recorded, createRecorder } from './recorder.ts'
+import { stepOutput } from './step-output.ts'
 import { type RecordEntry, RecordError, whyOf } from '../action/record.ts'
 import { type Outage, outageIn } from '../../../dsl/util/outage.ts'
 import { outageAdvice, type OutageWait, outlastOutage, refusedMidway, auditOutageFailure } from './outage.ts'
@@ -44,8 +45,18 @@ export function recordedCall(call: Call) {
     ...(request.gate && { polls }),
     ...(writableAt !== undefined && { writableAt }),
   })
-  /** Records the end of the attempt. For a read, also records the start. */
-  const writeEnd = (end: RecordEntry) => log.write([...(written ? [] : [begun]), ...decided, end])
+  const printed = stepOutput((data, host) => {
+    if (!written && action.effect === 'read') {
+      void log.queue(begun)
+      written = true
+    }
+    void log.queue(log.entries()('output.printed', data, defined({ host })))
+  }, request.gate !== undefined)
+  /** Records the end of the attempt. For a read that has printed nothing, also records the start. */
+  const writeEnd = (end: RecordEntry) => {
+    printed.close()
+    return log.write([...(written ? [] : [begun]), ...decided, end])
+  }
   const outlast = (work: () => Promise<unknown>) =>
     outlastOutage(work, wait).catch((error: unknown) => {
       gaveUp = outageIn(error) !== undefined
@@ -63,6 +74,7 @@ export function recordedCall(call: Call) {
   }
   return {
     isHanging: log.isHanging,
+    showOutput: printed.show,
     get recorder() {
       return recorder
     },

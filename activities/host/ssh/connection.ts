@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { interactiveLoginMs } from '../../../dsl/inventory/timeouts.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError } from '../../common/failure.ts'
+import { asPieces, type OnPrint } from '../../common/output-piece.ts'
 import type { Route } from './race.ts'
 import { AfterMark } from './after-mark.ts'
 import { longestStdout, OutputTooLong, tailBytes, withCutStdout } from './cut-output.ts'
@@ -34,6 +35,8 @@ export interface SshRunOptions {
   readonly keepsEnd?: true | undefined
   /** Receives the whole output, and implies `keepsEnd`. If it throws, the command is stopped with that error. */
   readonly onStdout?: (chunk: Buffer) => void
+  /** See `RemoteCommand`. */
+  readonly onPrint?: OnPrint | undefined
 }
 
 /** The exit code is 128 + N if signal N terminated the command. */
@@ -104,7 +107,7 @@ export class Connection {
 
   /** Returns undefined if no shell is free, or if the shell exited before the command finished. */
   async #runInShell(argv: readonly string[], options: SshRunOptions): Promise<SshResult | undefined> {
-    const { stdin = '' } = options
+    const { stdin = '', onPrint } = options
     // A shell can only pass on text.
     if (typeof stdin !== 'string' || stdin.length > 65_536 || /[\0\p{Surrogate}]/u.test(stdin))
       return undefined
@@ -123,7 +126,7 @@ export class Connection {
         else shell.close()
         resolve(exited)
       }
-      void shell.run(argv.slice(rights.length), stdin).then(end)
+      void shell.run(argv.slice(rights.length), stdin, onPrint && asPieces(onPrint)).then(end)
     })
   }
 
@@ -282,6 +285,7 @@ export class Connection {
     const keepsEnd = options.keepsEnd ?? options.onStdout !== undefined
     const stdout = new Tail(keepsEnd ? tailBytes : longestStdout)
     const stderr = new Tail(tailBytes)
+    const onChunk = options.onPrint && asPieces(options.onPrint)
     return new Promise((resolve, reject) => {
       let stopped = false
       const stop = (error: unknown): void => {
@@ -308,6 +312,7 @@ export class Connection {
         if (stopped || chunk.length === 0) return
         stdout.push(chunk)
         try {
+          onChunk?.('stdout', chunk)
           if (!keepsEnd && stdout.lostBytes > 0) throw new OutputTooLong(this.host.name)
           options.onStdout?.(chunk)
         } catch (error) {
@@ -316,7 +321,11 @@ export class Connection {
           stop(error)
         }
       })
-      channel.stderr.on('data', (chunk: Buffer) => stderr.push(marks.stderr.rest(chunk)))
+      channel.stderr.on('data', (received: Buffer) => {
+        const chunk = marks.stderr.rest(received)
+        stderr.push(chunk)
+        onChunk?.('stderr', chunk)
+      })
       if (options.signal?.aborted !== true) feed(channel, options.stdin ?? '')
     })
   }

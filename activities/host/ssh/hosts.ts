@@ -117,7 +117,7 @@ export class SshHost implements RemoteHost {
   }
 
   exec(command: RemoteCommand): Promise<Exited> {
-    const { stdin = '', reads, prints, received, keepsEnd, onStdout } = command
+    const { stdin = '', reads, prints, received, keepsEnd, onStdout, onPrint } = command
     const repeatable = reads ?? command.repeatable ?? false
     const least = this.host.timeouts?.sshCommand ?? 0
     const timeoutMs = Math.max(command.timeoutMs ?? timeoutsOf(this.host).sshCommand, least)
@@ -130,6 +130,7 @@ export class SshHost implements RemoteHost {
         signal,
         repeatable,
         keepsEnd,
+        onPrint,
         ...(onStdout && { onStdout }),
       }),
     )
@@ -139,7 +140,8 @@ export class SshHost implements RemoteHost {
     const argv = this.privilegedArgv(command.argv)
     const { attempt, repeated = false } = this.#scope
     const { reconnectMs } = this.#shared
-    const request = { key, argv, stdin: command.stdin ?? '', repeated, reconnectMs, attempt }
+    const { stdin = '', onPrint } = command
+    const request = { key, argv, stdin, repeated, reconnectMs, attempt, onPrint }
     return this.#observed(
       { kind: 'job', host: this.name, argv, key, received: command.received },
       async () => {

@@ -4,7 +4,8 @@ import { type JobFrame, JobFrames } from './job-frames.ts'
 
 const expected: readonly JobFrame[] = [
   { kind: 'attached', n: 2 },
-  { kind: 'out', text: 'ä\ncod' },
+  { kind: 'process', id: '7 boot:1' },
+  { kind: 'out', bytes: Buffer.from('ä\ncod'), from: 9, isLast: false },
 ]
 
 function framesOf(chunks: readonly Buffer[]): readonly JobFrame[] {
@@ -15,13 +16,15 @@ function framesOf(chunks: readonly Buffer[]): readonly JobFrame[] {
 }
 
 test('the chunks of the stream do not affect the frames', () => {
-  const text = Buffer.from('attached 2\nout 6\nä\ncodlost\nerr 3\na\nbcode 7\nout 0\nend\n')
+  const text = Buffer.from(
+    'attached 2\nprocess 7 boot:1\nout 6 9\nä\ncodlost\nerr 3 0 last\na\nbcode 7\nout 0 0 last\nend\n',
+  )
   const whole: readonly JobFrame[] = [
     ...expected,
     { kind: 'lost' },
-    { kind: 'err', text: 'a\nb' },
+    { kind: 'err', bytes: Buffer.from('a\nb'), from: 0, isLast: true },
     { kind: 'code', code: 7 },
-    { kind: 'out', text: '' },
+    { kind: 'out', bytes: Buffer.alloc(0), from: 0, isLast: true },
     { kind: 'end' },
   ]
   fc.assert(

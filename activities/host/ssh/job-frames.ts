@@ -4,8 +4,10 @@ import { UnknownOutcomeError } from '../../common/failure.ts'
 export type JobFrame =
   /** `apart`: another host on the same machine has a job with this key. */
   | { readonly kind: 'attached'; readonly n: number; readonly apart?: true }
-  | { readonly kind: 'out'; readonly text: string }
-  | { readonly kind: 'err'; readonly text: string }
+  /** Identifies the job's process, because a later job can have the same directory. */
+  | { readonly kind: 'process'; readonly id: string }
+  /** `from` is the position in the stream. While the job runs, frames have new bytes. The last has the stream's end. */
+  | { readonly kind: 'out' | 'err'; readonly bytes: Buffer; readonly from: number; readonly isLast: boolean }
   | { readonly kind: 'code'; readonly code: number }
   | { readonly kind: 'lost' }
   /** The last `out` is only the end of the job's stdout. */
@@ -36,7 +38,7 @@ export class JobFrames {
     const bytes = bodyBytes(words)
     const bodyAt = end + 1
     if (this.#rest.length < bodyAt + bytes) return false
-    const body = this.#rest.toString('utf8', bodyAt, bodyAt + bytes)
+    const body = this.#rest.subarray(bodyAt, bodyAt + bytes)
     this.#rest = this.#rest.subarray(bodyAt + bytes)
     this.#onFrame(parseFrame(words, body))
     return true
@@ -46,9 +48,9 @@ export class JobFrames {
 const longestLine = 1000
 
 function bodyBytes(words: readonly string[]): number {
-  const [kind, size = ''] = words
+  const [kind, size = '', from = ''] = words
   if (kind !== 'out' && kind !== 'err') return 0
-  if (!/^\d{1,7}$/.test(size)) throw unexpected(words)
+  if (!/^\d{1,7}$/.test(size) || !/^\d{1,15}$/.test(from)) throw unexpected(words)
   return Number(size)
 }
 
@@ -58,14 +60,16 @@ const unexpected = (words: readonly string[]) =>
       'The job may still be running; a retry will attach to it. The output may come from a background process started by a login script.',
   )
 
-function parseFrame(words: readonly string[], body: string): JobFrame {
+function parseFrame(words: readonly string[], body: Buffer): JobFrame {
   const [kind, number] = words
   switch (kind) {
     case 'attached':
       return { kind, n: Number(number), ...(words[2] === 'apart' && { apart: true }) }
     case 'out':
     case 'err':
-      return { kind, text: body }
+      return { kind, bytes: body, from: Number(words[2]), isLast: words[3] === 'last' }
+    case 'process':
+      return { kind, id: words.slice(1).join(' ') }
     case 'code':
       return { kind, code: Number(number) }
     case 'cut':

@@ -10,7 +10,8 @@ import { shellScript, inShell } from '../../common/shell-script.ts'
  *   WORKDIR/jobs/KEY/N/         the directory of try N; the process that creates it runs the command
  *     job.json                  the request, with long words shortened; the audit log has them in full
  *     pid                       `PID STAMP` of the runner; the stamp detects a reused PID
- *     stdin, out, err           the streams; the waiter truncates long outputs, and first creates out.cut or err.cut
+ *     stdin, out, err           the streams; the waiter truncates long outputs, and first writes the number of
+ *                               bytes dropped so far to out.cut or err.cut
  *     code                      `CODE CLAIMED ENDED` (times in seconds since 1970), renamed into place at the end; its
  *                               disk space is reserved at the start, because the command may fill the disk
  *     reported                  the failure was reported to the caller: the next call starts try N+1

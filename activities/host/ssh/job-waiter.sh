@@ -39,29 +39,65 @@ while [ -e "$keydir/$n/reported" ]; do
 done
 dir=$keydir/$n
 view=$keydir/.view.$$
-last=0
-show() {
-  size=0 from=$view
-  if [ -s "$2" ]; then
-    # On a full disk the copy fails. It is then safe to read the file directly, because nothing truncates it.
-    tail -c "$3" "$2" >"$view" 2>/dev/null || from=$2
-    size=$(($(wc -c <"$from")))
-    [ "$size" -le "$3" ] || size=$3
-  fi
-  echo "$1 $size"
-  [ "$size" -eq 0 ] || tail -c "$size" "$from"
+mib=1048576 next_out=0 next_err=0 process=
+identify() {
+  [ -z "$process" ] && [ -s "$dir/pid" ] || return 0
+  read -r process <"$dir/pid"
+  echo "process $process"
+}
+# Sets $base and $end to the positions in the stream $1 at which its file starts and ends.
+measure() {
+  base=0
+  [ ! -s "$dir/$1.cut" ] || read -r base <"$dir/$1.cut"
+  end=$((base + $(wc -c <"$dir/$1")))
+}
+# Copies $3 bytes of the stream $1, from the position $2. On a full disk the copy fails.
+copy() { tail -c "+$(($2 - base + 1))" "$dir/$1" 2>/dev/null | head -c "$3" 2>/dev/null >"$view"; }
+# Prints the stream $1 from the position $2 and sets $next. After the first MiB, it prints only the newest 64 KiB.
+follow() {
+  measure "$1"
+  next=$(($2 < base ? base : $2))
+  [ "$next" -lt "$mib" ] || next=$((end - next > 65536 ? end - 65536 : next))
+  size=$((next < mib && end > mib ? mib - next : end - next))
+  [ "$size" -gt 0 ] && copy "$1" "$next" "$size" || return 0
+  size=$(($(wc -c <"$view")))
+  echo "$1 $size $next"
+  cat "$view"
+  next=$((next + size))
 }
 bound() {
-  [ -f "$1" ] && [ $(($(wc -c <"$1"))) -gt 4194304 ] || return 0
-  tail -c 1048576 "$1" >"$view" && true >"$1.cut" && cat "$view" >"$1"
+  [ $((end - base)) -gt $((4 * mib)) ] || return 0
+  copy "$1" $((end - mib)) $((2 * mib)) && echo $((end - mib)) >"$dir/$1.cut" && cat "$view" >"$dir/$1"
 }
 progress() {
-  [ -f "$dir/out" ] || return 0
-  now=$(($(wc -c <"$dir/out")))
-  [ "$now" -eq "$last" ] || show out "$dir/out" 65536
-  last=$now
-  bound "$dir/out"
-  bound "$dir/err"
+  [ -f "$dir/out" ] && [ -f "$dir/err" ] || return 0
+  identify
+  follow out "$next_out"
+  next_out=$next
+  bound out
+  follow err "$next_err"
+  next_err=$next
+  bound err
+}
+copy_end() {
+  size=0 from=$view
+  [ -s "$dir/$1" ] || return 0
+  # On a full disk the copy fails. It is then safe to read the file directly, because nothing truncates it.
+  tail -c "$mib" "$dir/$1" >"$view" 2>/dev/null || from=$dir/$1
+  size=$(($(wc -c <"$from")))
+  [ "$size" -le "$mib" ] || size=$mib
+}
+# Prints the last MiB of the stream $1. Of a longer one, it first prints what follows the position $2.
+show_end() {
+  copy_end "$1"
+  end=$size
+  if [ "$size" -eq "$mib" ]; then
+    [ "$2" -ge "$mib" ] || follow "$1" "$2"
+    copy_end "$1"
+    measure "$1"
+  fi
+  echo "$1 $size $((end - size)) last"
+  [ "$size" -eq 0 ] || tail -c "$size" "$from"
 }
 alive() {
   [ -e "$dir/pid" ] || return 1
@@ -114,8 +150,9 @@ done
 code=
 [ ! -e "$dir/code" ] || read -r code _ <"$dir/code"
 case $code in '' | *[!0-9]*) echo lost ;; *) echo "code $code" ;; esac
-show out "$dir/out" 1048576
-[ "$size" -lt 1048576 ] && [ ! -e "$dir/out.cut" ] || echo cut
-show err "$dir/err" 1048576
+identify
+show_end out "$next_out"
+[ "$size" -lt "$mib" ] && [ ! -e "$dir/out.cut" ] || echo cut
+show_end err "$next_err"
 [ ! -e "$view" ] || rm -f "$view"
 echo end

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
+import type { OnPrint } from '../../common/output-piece.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { SshRunOptions, SshResult } from './connection.ts'
 import { endOfStdout, withCutStdout } from './cut-output.ts'
@@ -10,7 +11,9 @@ import { markReported, runnerScript, waiterScript } from './job-script.ts'
 import { ConnectionLost } from './login.ts'
 import type { Exited, JobOptions } from './remote-host.ts'
 import { rightsOf, sudo, whyNoSudo } from './sudo.ts'
+import { Tail } from './tail.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
+import { sha256Of } from '../../common/sha256.ts'
 import { inShell } from '../../common/shell-script.ts'
 
 /** The subset of the host interface that a job needs. */
@@ -37,6 +40,7 @@ export interface JobRequest {
   readonly repeated: boolean
   /** How long to keep trying to reconnect to the host. */
   readonly reconnectMs: number
+  readonly onPrint?: OnPrint | undefined
 }
 
 /** The command exited with a non-zero code. */
@@ -180,7 +184,7 @@ async function watchOnce(
   request: JobRequest,
   options: JobOptions,
 ): Promise<JobEnd | undefined> {
-  const state = new JobState(options)
+  const state = new JobState(request, options)
   const frames = new JobFrames((frame) => state.take(frame))
   const onStdout = (chunk: Buffer): void => frames.push(chunk)
   try {
@@ -245,9 +249,14 @@ class JobState {
   #cut = false
   #stdout = ''
   #stderr = ''
+  #process = ''
+  /** The newest part of stdout while the job runs. */
+  readonly #progress = new Tail(65_536)
+  readonly #request: JobRequest
   readonly #options: JobOptions
 
-  constructor(options: JobOptions) {
+  constructor(request: JobRequest, options: JobOptions) {
+    this.#request = request
     this.#options = options
   }
 
@@ -260,9 +269,9 @@ class JobState {
     else if (frame.kind === 'end') this.#complete = true
     else if (frame.kind === 'cut') this.#cut = true
     else if (frame.kind === 'none') this.#none = true
-    else if (frame.kind === 'out') this.#output(frame.text)
-    else if (frame.kind === 'err') this.#stderr = frame.text
-    else this.#ended = frame
+    else if (frame.kind === 'process') this.#process = frame.id
+    else if (frame.kind === 'code' || frame.kind === 'lost') this.#ended = frame
+    else this.#output(frame)
   }
 
   end(host: string): JobEnd | undefined {
@@ -274,7 +283,21 @@ class JobState {
     return { kind: ended.kind === 'lost' ? 'lost' : 'ended', n: attached.n, apart: attached.apart, exited }
   }
 
-  #output(text: string): void {
+  #output({ kind, bytes, from, isLast }: Extract<JobFrame, { from: number }>): void {
+    const { key, onPrint } = this.#request
+    onPrint?.({
+      execution: sha256Of(`${key} ${this.#attached?.n} ${this.#process}`).slice(0, 32),
+      stream: kind === 'out' ? 'stdout' : 'stderr',
+      from,
+      bytes,
+      outlivesCaller: !isLast,
+    })
+    if (kind === 'err') {
+      if (isLast) this.#stderr = bytes.toString()
+      return
+    }
+    if (!isLast) this.#progress.push(bytes)
+    const text = isLast ? bytes.toString() : this.#progress.text()
     if (text !== this.#stdout) this.#options.onOutput?.(text)
     this.#stdout = text
   }

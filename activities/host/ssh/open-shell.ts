@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import type { OnChunk } from '../../common/output-piece.ts'
 import type { SshChannel } from './login.ts'
 import { AfterMark } from './after-mark.ts'
 import { tailBytes } from './cut-output.ts'
@@ -35,11 +36,11 @@ export class OpenShell {
   }
 
   /** Runs a command. Returns undefined if the shell exits first, or if the output exceeds 1 MiB and needs a session. */
-  run(argv: readonly string[], stdin: string): Promise<Exited | undefined> {
+  run(argv: readonly string[], stdin: string, onChunk?: OnChunk): Promise<Exited | undefined> {
     return new Promise((resolve) => {
       if (this.#closed) return resolve(undefined)
       const mark = randomBytes(12).toString('hex')
-      this.#running = new Running(mark, (exited) => {
+      this.#running = new Running(mark, onChunk, (exited) => {
         this.#running = undefined
         resolve(exited)
       })
@@ -67,13 +68,16 @@ class Running {
   readonly #outputs = { stdout: new Tail(tailBytes), stderr: new Tail(tailBytes) }
   /** The last bytes of each stream, which hold the marker line once it has arrived. */
   readonly #ends = { stdout: '', stderr: '' }
+  readonly #onChunk: OnChunk | undefined
 
-  constructor(mark: string, end: Running['end']) {
+  constructor(mark: string, onChunk: OnChunk | undefined, end: Running['end']) {
     this.end = end
+    this.#onChunk = onChunk && beforeMark(mark, onChunk)
     this.#mark = new RegExp(`\\n${mark} (\\d+)\\n$`)
   }
 
   take(stream: 'stdout' | 'stderr', chunk: Buffer): void {
+    this.#onChunk?.(stream, chunk)
     this.#outputs[stream].push(chunk)
     if (this.#outputs[stream].lostBytes > 0) return this.end(undefined)
     this.#ends[stream] = (this.#ends[stream] + chunk.toString('latin1')).slice(-LONGEST_MARK)
@@ -85,3 +89,20 @@ class Running {
 }
 
 const LONGEST_MARK = 64
+
+/** Passes on what precedes the marker line. Holds back the end of an unfinished line, which may be the marker. */
+function beforeMark(mark: string, onChunk: OnChunk): OnChunk {
+  const held: Record<'stdout' | 'stderr', Buffer | undefined> = {
+    stdout: Buffer.alloc(0),
+    stderr: Buffer.alloc(0),
+  }
+  return (stream, chunk) => {
+    if (held[stream] === undefined) return
+    const bytes = Buffer.concat([held[stream], chunk])
+    const markAt = bytes.indexOf(mark)
+    // The marker line starts with a line break of its own.
+    const end = markAt < 0 ? Math.max(bytes.lastIndexOf('\n') + 1, bytes.length - mark.length) : markAt - 1
+    held[stream] = markAt < 0 ? bytes.subarray(end) : undefined
+    if (end > 0) onChunk(stream, bytes.subarray(0, end))
+  }
+}

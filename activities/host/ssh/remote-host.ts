@@ -1,3 +1,4 @@
+import type { OnPrint } from '../../common/output-piece.ts'
 import type { NamedSecrets } from '../../common/redact/secrets.ts'
 
 /** The interface through which actions use a host. The rest of this directory implements it over SSH. */
@@ -54,6 +55,8 @@ export interface RemoteCommand {
   readonly keepsEnd?: true
   /** For `exec` without `reads` or `repeatable`: receives the output as it arrives. Implies `keepsEnd`. */
   readonly onStdout?: (chunk: Buffer) => void
+  /** Receives both streams while the command runs, for the log of its step. */
+  readonly onPrint?: OnPrint | undefined
 }
 
 export interface Exited {

@@ -19,7 +19,7 @@ export const show: Command = {
   flags: {
     host: { value: 'HOST', help: 'show only events for this host' },
     full: { help: 'also show each script and its output' },
-    all: { help: 'also show the start of each action' },
+    all: { help: 'also show the start of each action, and when it printed' },
     ...recordFlag,
   },
   positionals: { min: 1, max: 1 },
@@ -76,6 +76,7 @@ async function printEvents(
     if (flags.on('full')) for (const line of commandLines(event)) terminal.out(`    ${line}`)
   }
   for await (const { event } of events) {
+    if (event.name === 'output.printed' && !flags.on('all')) continue
     if (flags.on('all') || !event.name.endsWith('.begun')) {
       const at = begun.findIndex((one) => isEndOf(one, event))
       if (at >= 0) begun.splice(at, 1)

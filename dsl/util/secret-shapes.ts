@@ -1,3 +1,5 @@
+import type { Json } from './json.ts'
+
 /** A pattern of text that probably contains a secret. */
 interface Shape {
   readonly pattern: RegExp
@@ -22,10 +24,12 @@ const secretName = String.raw`(?:password|passwd|passphrase|secret[_-]?key|clien
  */
 const notSsh2 = String.raw`(?!(?<=Cannot parse )privateKey: )`
 
+export const privateKeyBegin = '-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY-----'
+export const privateKeyEnd = '-----END [A-Z0-9 ]{0,40}PRIVATE KEY-----'
+
 const shapes: readonly Shape[] = [
   {
-    pattern:
-      /-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY-----[\s\S]*?(?:-----END [A-Z0-9 ]{0,40}PRIVATE KEY-----|$)/g,
+    pattern: new RegExp(String.raw`${privateKeyBegin}[\s\S]*?(?:${privateKeyEnd}|$)`, 'g'),
     put: marker('private key'),
   },
   // Base64-encoded PEM, as in Kubernetes Secrets. The prefix encodes "-----BEGIN ".
@@ -73,7 +77,7 @@ export function redactShapes(text: string): string {
 
 /** Redacts a private key whose start was cut off, by removing the base64 lines before its END line. */
 function withoutKeyEnds(text: string): string {
-  const pieces = text.split(/-----END [A-Z0-9 ]{0,40}PRIVATE KEY-----/)
+  const pieces = text.split(new RegExp(privateKeyEnd))
   const last = pieces.pop() ?? ''
   return [...pieces.map(withoutBase64Lines), last].join(marker('private key'))
 }
@@ -101,9 +105,32 @@ export function redactArgv(argv: readonly string[]): readonly string[] {
 }
 
 /** Returns true if the field name suggests a secret and the value is not just a reference to one. */
-export const isSecretField = (field: string, text: string): boolean =>
+const isSecretField = (field: string, text: string): boolean =>
   /^(?:.*[a-z0-9_.-])?(?:password|passwd|passphrase|secretkey|apikey|clientsecret|privatekey)$/i.test(
     field,
   ) &&
   text !== '' &&
   !/^(?:env:|file:|‹)/.test(text)
+
+/** Redacts the strings in a value with `text`, and the fields whose names suggest a secret. */
+export function redactJson<Value extends Json | object>(
+  value: Value,
+  text: (given: string) => string,
+  keys: boolean,
+): Value {
+  const walk = (part: unknown): unknown => {
+    if (typeof part === 'string') return text(part)
+    if (Array.isArray(part))
+      return part.every((word) => typeof word === 'string') ? words(part) : part.map(walk)
+    if (typeof part !== 'object' || part === null) return part
+    return Object.fromEntries(
+      Object.entries(part).map(([key, field]) => [
+        keys ? text(key) : key,
+        typeof field === 'string' && isSecretField(key, field) ? marker(key) : walk(field),
+      ]),
+    )
+  }
+  const words = (list: readonly string[]): readonly string[] => redactArgv(list.map((word) => text(word)))
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only the content of strings changes
+  return walk(value) as Value
+}
