@@ -61,7 +61,7 @@ tests:
 
   - name: a server that runs but does not rejoin gets its former file back
     given:
-      gate-3: { healthy: false }
+      rejoined: { healthy: false }
     expect:
       end: rolledBack
       includes: [file.restore: { host: h2 }, systemd.restart: { host: h2 }]

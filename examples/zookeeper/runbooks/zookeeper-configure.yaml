@@ -32,7 +32,8 @@ steps:
           - uses: systemd.restart
           - gate: cluster.inspect
             until: gate.healthy
-      - gate: cluster.inspect
+      - id: rejoined
+        gate: cluster.inspect
         until: gate.healthy
         stable: 5s
         timeout: 2m

@@ -22,5 +22,5 @@ tests:
 
   - name: the run waits if a server does not rejoin
     given:
-      gate-2: { healthy: false }
+      rejoined: { healthy: false }
     expect: { end: waiting, changes: [systemd.restart: { host: h2 }] }

@@ -17,6 +17,7 @@ steps:
         with:
           host: ${{ server.host }}
           unit: zookeeper
-      - gate: cluster.inspect
+      - id: rejoined
+        gate: cluster.inspect
         until: gate.healthy
         stable: 5s
