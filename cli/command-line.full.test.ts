@@ -85,7 +85,7 @@ describe('a command line', () => {
       says: /^--wait does not take a value/,
     },
     { why: 'the same twice', argv: ['run', 'x', '-c', 'a', '-c', 'b'], says: /^--cluster was given 2 times/ },
-    { why: 'too little', argv: ['plan'], says: /^Missing argument\. Usage: `quorate plan RUNBOOK/ },
+    { why: 'too little', argv: ['eval'], says: /^Missing argument\. Usage: `quorate eval EXPRESSION/ },
     {
       why: 'too much',
       argv: ['show', 'a', 'b'],
