@@ -1,5 +1,5 @@
 import { secrets } from '../../activities/common/redact/secrets.ts'
-import { isRedacted } from '../../activities/common/redact/shapes.ts'
+import { isRedacted } from '../../dsl/util/secret-shapes.ts'
 import { visible } from '../../audit/report/visible.ts'
 import { compileSnippet } from '../../dsl/compile/compile-snippet.ts'
 import type { TypeScope } from '../../dsl/compile/compiler.ts'

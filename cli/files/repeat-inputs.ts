@@ -1,5 +1,5 @@
 import { secrets } from '../../activities/common/redact/secrets.ts'
-import { isRedacted } from '../../activities/common/redact/shapes.ts'
+import { isRedacted } from '../../dsl/util/secret-shapes.ts'
 import { asText } from '../../dsl/expression/expression.ts'
 import { unrepeatableInputs } from '../../dsl/program/approving-inputs.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
