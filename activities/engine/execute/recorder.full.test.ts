@@ -11,7 +11,7 @@ import { type ActionContext, defineAction } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
 import { createEnvironment } from '../../environment.ts'
 import { awaitAdmission, executeAction } from './execute.ts'
-import { hostRunChange } from '../../custom/host-run.ts'
+import { hostRunChange, hostRunRead } from '../../custom/host-run.ts'
 import { ActionError } from '../../common/failure.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 import { auditOutageCode } from '../../../dsl/util/outage.ts'
@@ -221,6 +221,18 @@ describe('the record contains', () => {
 })
 
 describe('while the record cannot be written', () => {
+  test('a command goes on, and its lines are recorded afterwards', async () => {
+    record.before = (events) => {
+      if (isThere('refused') || !events.some(({ name }) => name === 'output.printed')) return
+      writeFileSync(join(lab.home('a'), 'refused'), '')
+      throw Object.assign(new Error('The disk is full.'), { isOutage: true })
+    }
+    const run = 'echo one; until [ -e refused ]; do sleep 0.1; done; echo two'
+    await perform((context) => hostRunRead.prepare({ host: 'a', run }).run(context), { effect: 'read' })
+    expect(record.named('output.printed').flatMap(({ data }) => data.lines)).toEqual(['one', 'two'])
+    expect([names()[0], names().at(-1)]).toEqual(['action.begun', 'action.done'])
+  })
+
   test.each<[string, Effect]>([
     ['action.begun', 'change'],
     ['command.begun', 'change'],

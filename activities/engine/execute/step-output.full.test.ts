@@ -143,3 +143,12 @@ campaignTest.each(both)(
   },
   600_000,
 )
+
+campaignTest('the lines of a job stay in order while the host truncates its file', async () => {
+  const run = 'for i in $(seq 10 69); do seq "$i"00000 "$i"99999; sleep 0.1; done'
+  await perform(hostRunChange, 'truncated', { run })
+  const lines = await linesOf('truncated')
+  const numbers = lines.filter((line) => typeof line === 'string').map(Number)
+  expect([numbers[0], numbers.at(-1)]).toEqual([1_000_000, 6_999_999])
+  expect(numbers.filter((number, at) => number <= (numbers[at - 1] ?? 0))).toEqual([])
+})
