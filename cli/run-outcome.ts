@@ -34,6 +34,7 @@ export function runJson(run: RunSnapshot): object {
     decisions: status?.decisions,
     paused: status?.paused,
     queuedBehind: status?.queuedBehind,
+    lentTo: status?.lentTo,
     progress: open ? progress : undefined,
     members: open ? sight?.members : undefined,
     membersObserved: open && sight ? time(sight.atMs) : undefined,

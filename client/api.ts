@@ -46,6 +46,8 @@ export interface StartOptions {
   readonly reason?: string
   /** Waits if another run holds the lock, instead of failing. */
   readonly wait?: boolean
+  /** The ID of a waiting run. If it holds the lock, the new run repairs the cluster under that lock. */
+  readonly under?: string
   /** Idempotency key. Calls with the same key, runbook and cluster start only one run. */
   readonly key?: string
 }

@@ -72,12 +72,12 @@ export function confirmDecision(
     throw new Rejected(
       `Only the worker's owner can confirm a decision, and this user can read no owner.pem. Do so ${asOwner}. Nothing was changed.`,
     )
-  const { decision, typed, value } = held
+  const { decision, typed, value, reload } = held
   const comment = `${shortened(held.comment, 700)} (confirmed by ${shortened(by, 200)})`.trim()
   const bound = decision === 'pause' || decision === 'resume' ? {} : boundTo(status)
   const argument = {
     ...bound,
-    ...defined({ typed, value }),
+    ...defined({ typed, value, reload }),
     ...(isUnnamed(held.by) ? { by } : { by: held.by, relayed: true as const }),
     comment,
     door,

@@ -30,8 +30,8 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
     fallback: up,
     keys: () => ({ key: own, owner: findOwnerKey(settings, up) }),
   })
-  const start = (request: Omit<StartRequest, 'by'>, { reason, wait, key: once }: StartOptions = {}) =>
-    startRun(connection, { ...request, ...clusterIn(request.inputs), by, wait, reason, key: once })
+  const start = (request: Omit<StartRequest, 'by'>, { reason, wait, under, key: once }: StartOptions = {}) =>
+    startRun(connection, { ...request, ...clusterIn(request.inputs), by, wait, under, reason, key: once })
   return {
     plan: async (runbook, inputs = {}) =>
       planOf(await planRun(connection, { runbook, inputs, by, ...clusterIn(inputs) })),

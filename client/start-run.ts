@@ -16,6 +16,8 @@ export interface StartRequest {
   readonly by: string
   /** Waits in the queue while another run holds the cluster's lock. */
   readonly wait?: boolean | undefined
+  /** The ID of a waiting run whose lock this run borrows, as a remedy. */
+  readonly under?: string | undefined
   readonly reason?: string | undefined
   /** Set if the client is an AI assistant. */
   readonly via?: 'assistant' | undefined

@@ -5,14 +5,14 @@ import type { Page, SiteResponse } from '../audit/site/response.ts'
 import { NoSuchRun, Rejected } from '../client/errors.ts'
 import { planText, readPlan } from '../client/plan-file.ts'
 import { planMade, startPlan } from '../client/plan-run.ts'
-import { summarizeRun } from '../client/run.ts'
+import { describeRun, summarizeRun } from '../client/run.ts'
 import { startRun } from '../client/start-run.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { shownSteps } from '../dsl/program/shown-steps.ts'
 import { type Json, mapValues } from '../dsl/util/json.ts'
 import { capitalized, isoTime } from '../dsl/util/text.ts'
 import { consolePage } from '../views/pages/run-page.ts'
-import { changeLines, inputTexts, planSections, verdictLines } from '../views/run/plan.ts'
+import { changeLines, inputTexts, lenderOf, planSections, verdictLines } from '../views/run/plan.ts'
 import { withCluster } from '../views/run/run.ts'
 import type { Plan } from '../workflows/contract/plan.ts'
 import { fieldName, valueIn } from './fields.ts'
@@ -77,13 +77,15 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
   )
   const list = (items: readonly string[]) =>
     listHtml(items.map((one) => html`<span class="exact">${quotedHtml(one)}</span>`))
+  const lender = lenderOf(plan)
   const start = html`<form class="card" method="post">
     <div class="field">
       <label for="reason">Reason (optional)</label
       ><input id="reason" name="reason" maxlength="1000" autocomplete="off" />
     </div>
     <div class="actions">
-      <button class="main">${lockedBy ? 'Start when the lock is free' : 'Start'}</button>
+      ${lender && html`<button class="main" name="under" value="${lender.run}">Start as a remedy under its lock</button>`}
+      <button class="${lender ? '' : 'main'}">${lockedBy ? 'Start when the lock is free' : 'Start'}</button>
     </div>
   </form>`
   return page(`Plan: ${withCluster(title, cluster)}`, [
@@ -128,13 +130,16 @@ export async function startPlanned(visit: Visit, id: string): Promise<SiteRespon
   if (plan === undefined) throw new Rejected('The plan is not ready. Nothing was started.')
   visit.require('run', chatTargetOf(plan))
   const [{ runbook, given: inputs, hash, cluster, lockedBy }, reason] = [plan, fields.text('reason')]
+  const under = fields.text('under')
+  if (under !== undefined) visit.require('decide', chatTargetOf(await describeRun(connection, under)))
   const run = await startRun(connection, {
     runbook,
     inputs,
     by,
     hash,
     watch: true,
-    wait: lockedBy !== undefined,
+    wait: lockedBy !== undefined && under === undefined,
+    under,
     key: `console ${id}`,
     plan: readPlan(planText(plan), 'The plan').pin,
     cluster,

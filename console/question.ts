@@ -29,6 +29,11 @@ export function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot
   )
 }
 
+function mayReload({ may, by, roles }: Visit, run: RunSnapshot): boolean {
+  const { canReload, deciders } = run.status?.view.waiting ?? {}
+  return canReload === true && mayDecide(by, deciders?.retry, roles) && may('run', chatTargetOf(run))
+}
+
 /**
  * Renders a run's question, without the elapsed time. The form identifies the question, so that a click never answers a
  * later question.
@@ -70,6 +75,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
               ${label}
             </button>`,
       )}
+      ${mayReload(visit, run) && html`<button name="decision" value="reload" formnovalidate>Reload the runbook</button>`}
     </div>
     <div class="field">
       <label>Comment (optional)<input name="comment" maxlength="1000" autocomplete="off" /></label>
@@ -79,7 +85,8 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
     waiting.signedOnly && !visit.isSigned
       ? 'This run only accepts signed decisions. Start the console with QUORATE_KEY.'
       : 'The policy does not allow you to answer this question.'
-  const needsAnother = run.by === visit.by && !has('approve') && all.some(({ kind }) => kind === 'approve')
+  const needsAnother =
+    (approval?.edit ?? run).by === visit.by && !has('approve') && all.some(({ kind }) => kind === 'approve')
   const emergency = html`<p class="note">
     If nobody else can be reached, a user with the role ${visit.emergencyRoles.join(' or ')} can approve
     alone:
@@ -95,7 +102,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
     ${linesHtml(lead)}
     <p>${how}</p>
     ${approval === undefined && linesHtml(effects)}
-    ${choices.length > 0 ? form : html`<p class="warn">${whyNone}</p>`}
+    ${choices.length > 0 ? form : waiting.lentTo ? html`<p><a href="${consolePage('', 'live', waiting.lentTo.run)}">Follow the remedy</a></p>` : html`<p class="warn">${whyNone}</p>`}
     ${needsAnother && visit.emergencyRoles.length > 0 && emergency}
     <details id="details-${key}">
       <summary>Details</summary>

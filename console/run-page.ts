@@ -188,7 +188,11 @@ export async function decideOnRun(visit: Visit, id: string): Promise<SiteRespons
     await confirmDecision(connection, id, run.status, { number: Number(unsigned), by, door: 'console' })
     return back
   }
-  const decision = [...decisionNames, 'cancel' as const].find((name) => name === fields.text('decision'))
+  const reload = fields.text('decision') === 'reload' || undefined
+  if (reload) visit.require('run', chatTargetOf(run))
+  const decision = reload
+    ? 'retry'
+    : [...decisionNames, 'cancel' as const].find((name) => name === fields.text('decision'))
   if (decision === undefined) throw new Rejected('The form does not specify a decision. Nothing was changed.')
   visit.require(waiting?.approval?.request ? 'run' : 'decide', chatTargetOf(run))
   if (decision === 'cancel') return cancelRun(connection, id, by).then(() => back)
@@ -209,8 +213,12 @@ export async function decideOnRun(visit: Visit, id: string): Promise<SiteRespons
     ...(isAnswer && boundTo(run.status)),
     by,
     door: 'console',
-    ...defined({ comment, typed: decision === 'confirm' ? typed : undefined, value }),
+    ...defined({ comment, typed: decision === 'confirm' ? typed : undefined, value, reload }),
   }
-  await decide(connection, id, decision, argument)
-  return back
+  const { isEdited, message } = await decide(connection, id, decision, argument)
+  if (!isEdited) return back
+  return page('The runbook has been edited', [
+    html`<div class="card">${linesHtml(textLines(message))}</div>`,
+    html`<p><a href="${consolePage('', 'live', id)}">Back to the run</a></p>`,
+  ])
 }

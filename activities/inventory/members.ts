@@ -45,6 +45,7 @@ const returning: InventoryEdit<Parameters<typeof returnHost>[1]> = {
 export const inventoryAdd = defineAction({
   name: 'inventory.add',
   title: 'add a member to the inventory',
+  replaces: 'member',
   doc: 'Adds a member to a cluster in the inventory file and removes its host from the spares. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the member is already in the inventory.',
   effect: 'change',
   needs: [],
@@ -64,6 +65,7 @@ export const inventoryAdd = defineAction({
 export const inventoryRemove = defineAction({
   name: 'inventory.remove',
   title: 'remove a member from the inventory',
+  replaces: 'member',
   doc: 'Removes a member from a cluster in the inventory file. The host of the member either becomes a spare or is listed under leftOut. A host under leftOut must be fenced when it comes back. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the member is not in the inventory.',
   effect: 'change',
   needs: [],

@@ -13,6 +13,7 @@ const move: InventoryEdit<{ readonly cluster: string; readonly member: string; r
 export const inventoryMove = defineAction({
   name: 'inventory.move',
   title: "update the member's host in the inventory",
+  replaces: 'member',
   doc: 'Moves a member to another host in the inventory file and makes its previous host a spare. Leaves the rest of the file unchanged and saves a copy of the previous file. Does nothing if the inventory already lists the member on that host.',
   effect: 'change',
   needs: [],

@@ -28,7 +28,7 @@ export function blobsOf(event: AuditEvent): string[] {
 }
 
 function digests(event: AuditEvent): readonly (string | undefined)[] {
-  if (event.name === 'run.began') return [event.data.program]
+  if (event.name === 'run.began' || event.name === 'run.reloaded') return [event.data.program]
   if (event.name === 'history.copied') return event.data.executions.map(({ blob }) => blob)
   if ('stdout' in event.data) return [event.data.stdout.blob, event.data.stderr.blob]
   return []

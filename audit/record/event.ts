@@ -48,6 +48,7 @@ export interface EventData {
   readonly 'run.began': RunBegan
   readonly 'run.requested': RunAdmitted
   readonly 'run.admitted': RunAdmitted
+  readonly 'run.reloaded': RunReloaded
   readonly 'run.refused': Pick<RunBegan, 'runbook' | 'inputs' | 'by' | 'reason'>
   readonly 'run.ended': RunEnded
   readonly 'run.cancelAsked': Evidence
@@ -156,6 +157,12 @@ export interface RunAdmitted {
   readonly digest?: string
 }
 
+export interface RunReloaded extends Pick<RunBegan, 'by' | 'hash' | 'program' | 'inputs' | 'inventory'> {
+  readonly ask: number
+  readonly difference: readonly string[]
+  readonly admission?: Pick<RunAdmitted, 'target' | 'requirements' | 'digest'>
+}
+
 export interface DecisionChecked {
   readonly decision: DecisionName
   readonly by: string
@@ -166,6 +173,7 @@ export interface DecisionChecked {
   readonly harm?: Harm | undefined
   readonly overrides?: string | undefined
   readonly starts?: string | undefined
+  readonly reloads?: string | undefined
   readonly emergency?: true | undefined
 }
 

@@ -100,6 +100,19 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       reason: 'the reason given',
     },
   },
+  'run.reloaded': {
+    when: 'The run goes on with a corrected runbook. `run.began` has the first program.',
+    data: {
+      ask: 'the number of the question that showed the edit',
+      by: 'the user who reloaded the runbook',
+      hash: 'sha256 of the new program',
+      program: 'digest of the blob with the new program',
+      inputs: 'the inputs, with the new defaults',
+      inventory: 'the inventory values that the new program reads',
+      difference: 'the lines that were shown',
+      admission: 'the new `target`, `requirements` and `digest`, as in `run.admitted`',
+    },
+  },
   'run.ended': {
     when: 'The run finished, with any outcome.',
     data: {
@@ -223,6 +236,8 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       harm: 'the harm that an approval covers: `cluster`, `kind`, `source`, `revision`, `knownRevision`',
       overrides: 'the guard that an approval overrides',
       starts: 'sha256 of the runbook and inputs that an incident is allowed to start after the approval',
+      reloads:
+        '`asked` for a request to reload the runbook; for its confirmation or approval, the sha256 of what was shown',
       emergency: '`true` if the user approved alone, using emergency access',
     },
   },

@@ -68,6 +68,7 @@ export function reportBuilder(limits: Limits = everything) {
   const guards: GuardReport[] = []
   const checked: DecisionChecked[] = []
   const bypassed: Bypassed[] = []
+  const reloads: NonNullable<Report['reloads']>[number][] = []
   const repeated: Repeated[] = []
   let facts: RunFacts | undefined
   let events = 0
@@ -87,6 +88,9 @@ export function reportBuilder(limits: Limits = everything) {
       case 'run.began':
       case 'run.refused':
         facts.began ??= event.data
+        return
+      case 'run.reloaded':
+        reloads.push({ atMs, ...event.data })
         return
       case 'decision.checked':
         checked.push(event.data)
@@ -161,6 +165,7 @@ export function reportBuilder(limits: Limits = everything) {
         steps,
         stepsLeftOut: all.length - steps.length,
         decisions,
+        ...(reloads.length > 0 && { reloads }),
         guards,
         margin: cluster.margin(),
         cluster: change,

@@ -33,6 +33,8 @@ function sentence(event: AuditEvent): string {
       const { by, runbook, reason } = event.data
       return `${identityText({ by })} could not start ${runbook}${reason === undefined ? '' : ` (reason given: ${reason})`}`
     }
+    case 'run.reloaded':
+      return `${identityText(event.data)} reloaded the runbook, and the run goes on with program ${event.data.hash.slice(0, 12)}`
     case 'run.requested':
       return 'the start request is not signed, so the run is waiting for confirmation'
     case 'run.admitted': {

@@ -32,6 +32,8 @@ export interface Report {
   /** The number of steps beyond the report's limit. */
   readonly stepsLeftOut: number
   readonly decisions: readonly DecisionReport[]
+  /** The corrected runbooks that the run went on with. `answer` has the first program. */
+  readonly reloads?: readonly (EventData['run.reloaded'] & { readonly atMs: number })[]
   readonly guards: readonly GuardReport[]
   readonly margin: readonly MarginPoint[]
   readonly cluster?: ClusterChange | undefined

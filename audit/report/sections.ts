@@ -8,6 +8,7 @@ import {
   type Block,
   type Blocks,
   box,
+  preformatted,
   codePart,
   heading,
   items,
@@ -49,6 +50,7 @@ export function reportSections(report: Report, { brief = false } = {}): readonly
     { id: 'timeline', title: 'Timeline', blocks: timelineBlocks(report), drawn: true },
     { id: 'margin', title: 'Failure tolerance over time', blocks: marginBlocks(report) },
     { id: 'decisions', title: 'Decisions', blocks: decisionBlocks(report) },
+    { id: 'reloads', title: 'Corrections to the runbook', blocks: reloadBlocks(report) },
     { id: 'guards', title: 'Guard checks', blocks: guardBlocks(report) },
     { id: 'cluster', title: 'Cluster before and after', blocks: clusterBlocks(report) },
     { id: 'inputs', title: 'Inputs and outputs', blocks: requestBlocks(report) },
@@ -114,6 +116,14 @@ function decisionBlocks(report: Report): Blocks {
     return [note(ownText('Decisions may be missing until the run finishes.')), ...listed]
   return report.decisions.length === 0 ? [paragraph(ownText('No decisions were requested or made.'))] : listed
 }
+
+const reloadBlocks = ({ reloads = [] }: Report): Blocks =>
+  reloads.flatMap(({ by, atMs, hash, difference }) => [
+    paragraph(
+      phrase`${identityText({ by })} reloaded the runbook at ${time(atMs)}. The run went on with ${codePart(`sha256:${hash}`)}.`,
+    ),
+    preformatted(difference.join('\n'), 100_000),
+  ])
 
 const missingBlocks = ({ incomplete }: Report): Blocks =>
   limited(incomplete?.steps ?? [], 200, (first) => [

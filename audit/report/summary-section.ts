@@ -61,6 +61,7 @@ export function summaryBlocks(report: Report): Blocks {
       ...factsOf(report),
       ['Availability', availability && items(availabilityLines(availability))],
       ['Decisions', decided(report)],
+      ['Runbook', report.reloads && ownText('corrected during the run, see “Corrections to the runbook”')],
       ['Run ID', codePart(workflow)],
       ['Verification', label(verificationLabel(verification))],
     ),

@@ -49,6 +49,8 @@ export interface PlanOffer {
   readonly given: Readonly<Record<string, Json>>
   readonly hash: string
   readonly plan: PlanPin
+  /** The waiting run under whose lock the plan would run. */
+  readonly under?: string
   /** The ID of the event that confirmed or declined the plan. */
   readonly answered?: string
 }

@@ -3,7 +3,10 @@ import { planText, readPlan } from '../../client/plan-file.ts'
 import { planRun } from '../../client/plan-run.ts'
 import { startRun } from '../../client/start-run.ts'
 import { render } from '../../dsl/expression/expression.ts'
-import { outsideClusters } from '../../dsl/policy/chat-policy.ts'
+import { describeRun } from '../../client/run.ts'
+import { defined } from '../../dsl/util/json.ts'
+import { lenderOf } from '../../views/run/plan.ts'
+import { chatTargetOf, outsideClusters } from '../../dsl/policy/chat-policy.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { PlanOffer, RunRequest } from './collections.ts'
@@ -28,12 +31,18 @@ export async function offerPlan(
     return before.answered === undefined ? messenger.edit(place, id, before.shown) : undefined
   try {
     const plan = await planRun(connection, { runbook, inputs, by, cluster })
-    const offered = request.kind === 'run' && plan.verdict.kind === 'ready' && plan.lockedBy === undefined
+    const under = lenderOf(plan)?.run
+    const isFree = plan.lockedBy === undefined || under !== undefined
+    const offered = request.kind === 'run' && plan.verdict.kind === 'ready' && isFree
     const shown = planMessage(plan, offered ? by : undefined)
     if (offered) {
       const { pin } = readPlan(planText(plan), 'The plan')
       const { given, hash } = plan
-      offers.put(key, { wish: request, shown, given, hash, plan: pin }, Date.now() + answerWithinMs)
+      offers.put(
+        key,
+        { wish: request, shown, given, hash, plan: pin, ...defined({ under }) },
+        Date.now() + answerWithinMs,
+      )
     }
     await messenger.edit(place, id, shown)
   } catch (error) {
@@ -78,6 +87,8 @@ export async function answerOffer(caller: Caller, yes: boolean, message?: string
   const program = (await caller.files.programs()).get(request.runbook)
   const clusters = program === undefined ? [] : clustersOf(program, offer.given)
   if (!(await checkAllowed(caller, 'run', { runbook: request.runbook, clusters }))) return
+  const lender = offer.under && (await describeRun(caller.connection, offer.under))
+  if (lender && !(await checkAllowed(caller, 'decide', chatTargetOf(lender)))) return
   offers.put(key, { ...offer, answered }, untilMs)
   const place = { room: request.place.room, thread: request.place.thread ?? posted.id }
   const starting = plainMessage(`⏳ Starting ${request.runbook} …`)
@@ -138,7 +149,7 @@ export async function startAndFollow(caller: Caller, { request, key, status, off
     key: `${platform.name} ${key}`,
     ...(typeof cluster === 'string' ? { cluster } : {}),
     reason,
-    ...(offer !== undefined && { hash: offer.hash, plan: offer.plan }),
+    ...(offer !== undefined && { hash: offer.hash, plan: offer.plan, under: offer.under }),
   })
   await follower.followStarted(start, {
     status,

@@ -16,10 +16,13 @@ export function planMessage(plan: Plan, requester?: string): Message {
       planSummary(plan).map((line) => item(line)),
       (lockedBy !== undefined || verdict.kind === 'refused') && [
         ...verdictLines(plan),
-        text('Nothing was started.'),
+        ...(requester === undefined ? [text('Nothing was started.')] : []),
       ],
       // The answer replaces this last line.
-      requester !== undefined && text(`Run this plan? Only ${requester} can answer.`),
+      requester !== undefined &&
+        text(
+          `Run this plan${lockedBy ? ` under the lock of ${lockedBy.run}` : ''}? Only ${requester} can answer.`,
+        ),
     ),
     ...(requester !== undefined && { choices: yesOrNo }),
   }

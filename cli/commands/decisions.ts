@@ -23,6 +23,8 @@ const value = { value: 'VALUE', help: 'the answer; if omitted, the default is us
 const emergency = {
   help: 'approve as the sole approver, if the policy allows you to; requires --comment and notifies everyone',
 }
+const reload = { help: 'read the runbook again, show the difference, and ask whether to go on with it' }
+const yes = { short: 'y', help: 'with --reload, go on without asking' }
 const details = `${runHelp}
 
 With --ask, the decision applies only to that question, so the command is safe to repeat. Otherwise it applies to the current
@@ -43,7 +45,7 @@ export const decisions: readonly Command[] = [
     decision: unsigned,
   }),
   decision('answer', 'provide a value a run asks for', { ...answer, value }),
-  decision('retry', 'retry the failed step', answer),
+  decision('retry', 'retry the failed step, or go on with a corrected runbook', { ...answer, reload, yes }),
   decision('skip', 'continue without the failed step', answer),
   decision('rollback', 'undo the steps of a run, newest first', answer),
   decision('abort', 'stop a run and leave everything as is', answer),
@@ -99,7 +101,11 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
         const accepted = await (held === undefined
           ? decide(connection, id, name, argument)
           : confirmDecision(connection, id, status, { number: held, by: argument.by, door: 'cli' }))
-        print({ id, ...accepted }, accepted.message)
+        if (invocation.flags.on('reload')) {
+          const { reviewReload } = await import('../review-reload.ts')
+          const code = await reviewReload(connection, id, accepted, { ...invocation, argument })
+          if (code !== exitCodes.done) return code
+        } else print({ id, ...accepted }, accepted.message)
         return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
       }),
   }
@@ -120,6 +126,7 @@ function argumentOf({ flags }: Invocation): UpdateArgument {
   const number = flags.text('ask')
   if (number !== undefined && !/^\d{1,6}$/.test(number))
     throw invalidValue('--ask', number, 'a question number, as printed by `quorate show`')
+  if (flags.on('yes') && !flags.on('reload')) throw new UsageError('--yes applies only with --reload.')
   // An empty variable in a script must not silently select the default.
   if (flags.text('value') === '') throw new UsageError('--value is empty. Omit it to use the default.')
   return defined({
@@ -129,5 +136,6 @@ function argumentOf({ flags }: Invocation): UpdateArgument {
     typed: flags.text('type'),
     value: flags.text('value'),
     emergency: flags.on('emergency') || undefined,
+    reload: flags.on('reload') || undefined,
   })
 }

@@ -28,6 +28,7 @@ ${keysHelp}`,
     ...snapshotFlag,
     ...likeFlag,
     wait: { help: 'wait for the lock if another run holds it' },
+    under: { value: 'RUN', help: 'repair the cluster under the lock of this waiting run' },
     ...startFlags,
     probe: {
       help: 'measure cluster availability during the run, using a key under quorate/probe/',
@@ -76,9 +77,12 @@ ${keysHelp}`,
 
 async function start(
   connection: TemporalConnection,
-  request: StartRequest,
-  { local }: Invocation,
+  asked: StartRequest,
+  { local, flags }: Invocation,
 ): Promise<string> {
+  const named = flags.text('under')
+  const under = named && (await (await import('../../client/run.ts')).findRun(connection, named))
+  const request = { ...asked, under }
   if (local) return (await import('../stack/local-runs.ts')).startNoted(connection, local, request)
   return (await import('../../client/start-run.ts')).startRun(connection, request)
 }

@@ -3,11 +3,12 @@ import { shownSteps } from '../../dsl/program/shown-steps.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import { planStepLines } from './plan-steps.ts'
 import { hanging, type LineOptions, plainLine, styled, styledLine, styledLines } from './terminal.ts'
-import { inputTexts, planSections, verdictLines } from '../../views/run/plan.ts'
+import { inputTexts, lenderOf, planSections, verdictLines } from '../../views/run/plan.ts'
 import { writeLines } from './view-lines.ts'
 
 /** Formats a plan for display: the steps with their commands, the effects on the cluster, and the verdict. */
 export function renderPlan(plan: Plan, options: LineOptions): readonly string[] {
+  const lender = lenderOf(plan)
   return [
     ...headLines(plan, options),
     '',
@@ -27,6 +28,9 @@ export function renderPlan(plan: Plan, options: LineOptions): readonly string[] 
     ]),
     '',
     ...writeLines(verdictLines(plan), options),
+    ...(lender && plan.verdict.kind === 'ready'
+      ? [`To run it as a remedy, add --under ${plainLine(lender.run)}`]
+      : []),
   ]
 }
 

@@ -15,6 +15,6 @@ export async function askToConfirm({ keys, write, out }: Terminal, question: str
     })
   })
   out(key === 'y' ? 'yes' : 'no')
-  if (key === 'ctrl-c') throw new UsageError('Nothing was written.')
+  if (key === 'ctrl-c') throw new UsageError('Nothing was changed.')
   return key === 'y'
 }

@@ -18,7 +18,7 @@ export const writeLines = (lines: readonly Line[], { columns, colour }: LineOpti
         ? ['']
         : kind === 'item'
           ? hanging(written, columns, '  ', 4)
-          : wrapped(written, columns)
+          : (kind === 'block' ? written.split('\n') : [written]).flatMap((row) => wrapped(row, columns))
     const style = kind === 'title' ? 'bold' : tone && toneStyles[tone]
     return style ? rows.map((row) => styled(row, style, colour)) : rows
   })

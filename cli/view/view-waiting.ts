@@ -22,6 +22,12 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
     ...choices.map(
       (choice) => [command(choice.kind), `${choice.effect}${flagsOf(choice, waiting)}`] as const,
     ),
+    ...(waiting.canReload && !waiting.lentTo && waiting.failure.guard === undefined
+      ? [[`${command('retry')} --reload`, 'review a correction of the runbook, and go on with it'] as const]
+      : []),
+    ...(waiting.lentTo
+      ? [[`quorate watch ${shortId(waiting.lentTo.run)}`, 'follow the remedy'] as const]
+      : []),
     ...(isWhole || evidence.length + terms.length === 0
       ? []
       : [[`quorate show ${shortId(run.id)}`, 'review the details first'] as const]),

@@ -23,6 +23,7 @@ export type RefusalCode =
   | 'expired'
   | 'too-large'
   | 'member-stopped'
+  | 'changed-by-remedy'
   | 'outdated-step'
   | 'not-admitted'
   | 'cancelled'

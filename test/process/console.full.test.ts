@@ -230,6 +230,38 @@ steps:
     await ada.close()
   })
 
+  campaignTest('a waiting run takes a remedy and a corrected runbook', async () => {
+    const write = (name: string, command: string) =>
+      writeFileSync(
+        join(directory, `runbooks/${name}.yaml`),
+        `runbook: 1\nname: ${name}\ntitle: ${name}\ninputs: { cluster: { type: cluster } }\nsteps:\n  - { name: greet, uses: host.run.change, with: { host: h4, run: '${command}' } }\n`,
+      )
+    write('typo', 'ehco "<b>hello</b>"')
+    write('repair', 'true')
+    const page = await logIn('ada', '/runbooks/typo', phone)
+    await button(page, 'Plan').click()
+    await button(page, /^Start/).click()
+    await button(page, 'Reload the runbook').waitFor()
+    await expectUsable(page, 'failed-phone')
+
+    const remedy = await page.context().newPage()
+    await remedy.goto(`${url}/runbooks/repair`)
+    await button(remedy, 'Plan').click()
+    await button(remedy, 'Start as a remedy under its lock').waitFor()
+    await expectUsable(remedy, 'remedy-phone')
+    await button(remedy, 'Start as a remedy under its lock').click()
+    await page.bringToFront()
+    await page.getByText("Meanwhile, ada ran repair under this run's lock").waitFor()
+
+    write('typo', 'echo "<b>hello</b>"')
+    await button(page, 'Reload the runbook').click()
+    await button(page, 'Go on').waitFor()
+    expect(await textOf(page)).toMatch(/- +run: ehco "<b>hello<\/b>"\n\+ +run: echo/)
+    await expectUsable(page, 'reload-phone')
+    await button(page, 'Go on').click()
+    await page.locator('.badge', { hasText: 'done' }).waitFor()
+  })
+
   test('the page of a cluster shows a deletion, and its button plans the restore', async () => {
     const client = otherClient(world.endpoints[0] ?? '')
     for (const name of ['<b>', 'c']) await client.put(`/shop/${name}`).value('a price')

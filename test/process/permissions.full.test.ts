@@ -49,6 +49,7 @@ import { campaignTest } from '../support/breadth.ts'
  */
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-permissions-'))
+const runbooks = mkdtempSync(join(directory, 'runbooks-'))
 const [policyFile, notices, trace] = ['policy.yaml', 'notices.jsonl', 'trace'].map((name) =>
   join(directory, name),
 ) as [string, string, string]
@@ -83,7 +84,6 @@ beforeAll(async () => {
   ]
   expect(await quorateProcess(init, {})).toMatchObject({ code: 0 })
   starter = `${readFileSync(policyFile, 'utf8')}aliases: { ada: [alovelace] }\n`
-  const runbooks = mkdtempSync(join(directory, 'runbooks-'))
   writeFileSync(join(runbooks, 'touch.yaml'), touch)
   writeFileSync(join(runbooks, 'linger.yaml'), 'runbook: 1\nname: linger\ntitle: Linger\nsteps: [wait: 1h]\n')
   writeFileSync(policyFile, starter)
@@ -366,6 +366,53 @@ describe('a client with write access and no permission', () => {
     expect(await again('another-id')).toContain('does not match this start')
     expect(await again(first.id, 'etcd-stop-cluster')).toContain('does not match this start')
   })
+})
+
+test('a corrected runbook is a new request, which the earlier approval does not cover', async () => {
+  const written = join(directory, 'written')
+  const write = (command: string) =>
+    writeFileSync(
+      join(runbooks, 'fixed.yaml'),
+      `runbook: 1\nname: fixed\ntitle: Fixed\ninputs: { cluster: { type: cluster } }\nsteps:\n  - { uses: host.run.disrupt, with: { host: h4, run: '${command}' } }\n`,
+    )
+  const question = (ask: number) =>
+    until(`question ${ask}`, async () => (await statusOf(run)).view.waiting?.ask === ask)
+  write('exit 7')
+  const run = await start('ada', 'fixed')
+  await answer(run, 'grace')
+  await question(2)
+  write(`touch ${written}`)
+  await expect(answer(run, 'bob', 'retry', { reload: true })).rejects.toThrow('bob')
+  await answer(run, 'grace', 'retry', { reload: true })
+  await question(3)
+  await expect(answer(run, 'grace', 'confirm')).rejects.toThrow('needs an approval')
+  await expect(answer(run, 'grace')).rejects.toThrow('grace reloaded the runbook')
+  expect(existsSync(written)).toBe(false)
+  await answer(run, 'ada')
+  await run.result()
+  expect(existsSync(written)).toBe(true)
+  expect((await reportOf(run))?.reloads).toMatchObject([{ by: 'grace', ask: 3 }])
+})
+
+campaignTest('a remedy is refused to someone who may run it, but may not decide', async () => {
+  writeFileSync(
+    policyFile,
+    starter.replace('runbooks: [etcd-backup, ', 'runbooks: [etcd-maintenance, etcd-backup, '),
+  )
+  try {
+    const run = await start('ada', 'touch')
+    await waitingOf(run)
+    const refused = await quorate('bob', 'run', 'etcd-maintenance', '-c', 'demo', '--under', run.id)
+    expect(refused).toMatchObject({ code: 5, out: expect.stringMatching(/keeps its lock[^]*bob/) })
+    await quorate('grace', 'run', 'etcd-maintenance', '-c', 'demo', '--under', run.id, '--detach')
+    await until('the loan', async () => {
+      return ofName(await eventsOf(run), 'person.decided').some(({ data }) =>
+        JSON.stringify(data).includes('remedy'),
+      )
+    })
+  } finally {
+    writeFileSync(policyFile, starter)
+  }
 })
 
 campaignTest('team A only takes backups, and `policy check` names the rule', async () => {

@@ -31,6 +31,8 @@ export class Cut extends Error {
 export class ScriptedWorld implements Ports {
   readonly calls: ActionCall[] = []
   readonly waits: Waiting[] = []
+  /** The state of the run at each question. */
+  readonly states: RunState[] = []
   readonly notices: Notice[] = []
   readonly sleeps: number[] = []
   readonly views: RunView[] = []
@@ -79,8 +81,9 @@ export class ScriptedWorld implements Ports {
     return ++this.#clock
   }
 
-  decide(waiting: Waiting): Promise<Decision> {
+  decide(waiting: Waiting, state?: () => RunState): Promise<Decision | undefined> {
     this.waits.push(waiting)
+    if (state) this.states.push(state())
     const kind = this.#script.decide?.(waiting, this.waits.length) ?? 'abort'
     if (kind === 'cancel') this.#cancelled = true
     if (kind === 'cancel') return Promise.reject(new RunCancelled())

@@ -49,7 +49,7 @@ export class TimedWorld extends ScriptedWorld {
     await this.#passed(ms)
   }
 
-  override async decide(waiting: Waiting): Promise<Decision> {
+  override async decide(waiting: Waiting): Promise<Decision | undefined> {
     this.log.push({ what: 'asked', path: waiting.failure.step })
     await this.#passed(1)
     const decision = await super.decide(waiting)

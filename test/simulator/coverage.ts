@@ -41,6 +41,7 @@ const otherRefusals: Record<RefusalCode, 0> = {
   expired: 0,
   'too-large': 0,
   'member-stopped': 0,
+  'changed-by-remedy': 0,
   'outdated-step': 0,
   'not-admitted': 0,
   cancelled: 0,

@@ -42,9 +42,20 @@ export const verdictLines = ({ verdict, lockedBy }: Plan): readonly Line[] =>
         `${lockLabel(lockedBy)} is locked by run ${lockedBy.run} (${lockedBy.runbook}), started by ${lockedBy.by}. The lock has been held since ${isoTime(lockedBy.sinceMs)}. ${lockedBy.elsewhere ?? ''}`.trim(),
       ),
     verdict.kind === 'ready'
-      ? toned('good', lockedBy ? 'Ready to run once the lock is released.' : 'Ready to run.')
+      ? toned('good', readyText(lockedBy))
       : toned('bad', `The run would be refused at “${verdict.summary}”: ${verdict.why}`),
   )
+
+/** Returns the waiting run under whose lock a plan could run as a remedy. */
+export const lenderOf = ({ lockedBy }: Pick<Plan, 'lockedBy'>) =>
+  lockedBy?.idle === 'waiting' && !lockedBy.lentBy ? lockedBy : undefined
+
+function readyText(lockedBy: Plan['lockedBy']): string {
+  if (lockedBy === undefined) return 'Ready to run.'
+  return lenderOf({ lockedBy })
+    ? `That run is waiting. Ready to run as a remedy under its lock, or once the lock is released.`
+    : 'Ready to run once the lock is released.'
+}
 
 export type PlanSection = readonly [title: string, items: readonly string[]]
 

@@ -3,7 +3,7 @@ import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
 import { listed } from '../../dsl/util/near.ts'
-import type { Approval, DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
+import type { Approval, Borrower, DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
 import { item, type Line, linesOf, lineText, rowsOf, text, textLines, toned, withinRows } from './lines.ts'
 import { markdownLines } from './markdown.ts'
 import { requestLines } from './request.ts'
@@ -28,9 +28,9 @@ export interface ChoiceView {
 export const mostRows = 12
 
 export function questionView(waiting: Waiting) {
-  const { approval, offers, terms = [] } = waiting
-  const choices = offers.map((kind) => choiceOf(waiting, kind))
-  const [title, how] = [titleOf(waiting), howOf(waiting, choices)]
+  const { approval, offers, lentTo, terms = [] } = waiting
+  const choices = lentTo ? [] : offers.map((kind) => choiceOf(waiting, kind))
+  const [title, how] = [titleOf(waiting), lentTo ? lentText(lentTo) : howOf(waiting, choices)]
   return {
     title,
     /** For example, `an approval`. */
@@ -45,6 +45,9 @@ export function questionView(waiting: Waiting) {
     choices,
   }
 }
+
+const lentText = ({ by, runbook, run }: Borrower): string =>
+  `${by} is running ${runbook} under this run's lock (${run}). Decide once it has ended.`
 
 /** Returns the lead of a question as plain text, without the request. */
 export const leadText = ({ requested: _requested, ...waiting }: Waiting): string =>
@@ -91,10 +94,15 @@ interface QuestionText {
  * Builds the text of an approval request. Without a `brief`, the whole message becomes the lead, because there is no
  * way to tell which part matters.
  */
-function approvalText({ note }: Waiting, { brief, message, markdown }: Approval): QuestionText {
+function approvalText({ note }: Waiting, { brief, message, markdown, edit }: Approval): QuestionText {
   // The Markdown of a long question is truncated earlier than its plain message.
   const whole = markdown === '' || markdown.endsWith('…') ? textLines(message) : markdownLines(markdown)
   const noted = note === undefined ? [] : [toned('warn', note)]
+  if (edit)
+    return {
+      lead: [...whole, { kind: 'block', spans: [edit.difference.join('\n')] }, ...noted],
+      evidence: [],
+    }
   if (brief !== undefined) return { lead: [...markdownLines(brief), ...noted], evidence: whole }
   const more = message.length - longestLead
   if (more <= 0) return { lead: [...whole, ...noted], evidence: [] }
@@ -118,7 +126,8 @@ function withRequest({ requested, upcoming = [] }: Waiting, { lead, evidence }: 
   }
 }
 
-function failureText({ failure, note, offers, takesBack, rollingBack }: Waiting, rows: number): QuestionText {
+function failureText(waiting: Waiting, rows: number): QuestionText {
+  const { failure, note, offers, takesBack, rollingBack, leftInPlace } = waiting
   const undo = rollingBack
     ? 'The rollback is incomplete.'
     : offers.includes('rollback')
@@ -128,7 +137,12 @@ function failureText({ failure, note, offers, takesBack, rollingBack }: Waiting,
       : 'The run cannot be rolled back.'
   const short = withinRows(failure.message, Math.max(1, rows - 1 - (note === undefined ? 0 : rowsOf(note))))
   return {
-    lead: linesOf(toned('bad', short), note !== undefined && toned('warn', note), text(undo)),
+    lead: linesOf(
+      toned('bad', short),
+      note !== undefined && toned('warn', note),
+      text(undo),
+      leftInPlace !== undefined && toned('warn', leftInPlace),
+    ),
     evidence: linesOf(short !== failure.message && textLines(failure.message)),
   }
 }
@@ -150,7 +164,10 @@ function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]):
     .join(' ')
 }
 
-function choiceOf({ approval, anew, takesBack, failure }: Waiting, kind: DecisionKind): ChoiceView {
+function choiceOf(
+  { approval, anew, takesBack, leftInPlace, failure }: Waiting,
+  kind: DecisionKind,
+): ChoiceView {
   const isMemberDown = !approval && failure.code === memberStopped
   const all: Readonly<Record<DecisionKind, readonly [label: string, effect: string]>> = {
     approve: ['Approve', 'approve and continue'],
@@ -166,7 +183,7 @@ function choiceOf({ approval, anew, takesBack, failure }: Waiting, kind: Decisio
       'Roll back',
       takesBack.length === 0
         ? 'stop the run; there is nothing to undo'
-        : `undo, in this order: ${takesBack.join('; ')}`,
+        : `undo, in this order: ${takesBack.join('; ')}${approval && leftInPlace ? `. ${leftInPlace}` : ''}`,
     ],
     abort: ['Abort', 'stop the run and leave everything as is'],
     ...(isMemberDown && {
@@ -176,6 +193,10 @@ function choiceOf({ approval, anew, takesBack, failure }: Waiting, kind: Decisio
     ...(approval?.request && {
       confirm: ['Start', 'start the run under your name'],
       reject: ['Reject', 'decline the request'],
+    }),
+    ...(approval?.edit && {
+      confirm: ['Go on', 'go on with the corrected runbook'],
+      reject: ['Reject', 'keep the runbook that the run has, and go back to the failed step'],
     }),
   }
   const [label, effect] = all[kind]
@@ -189,6 +210,7 @@ function choiceOf({ approval, anew, takesBack, failure }: Waiting, kind: Decisio
 
 /** Explains why decisions are withheld, with one sentence per distinct reason. */
 function withheldTexts({ approval, withheld }: Waiting): readonly string[] {
+  if (approval?.edit) return []
   const kinds = approval
     ? (['rollback', 'abort'] as const)
     : (['retry', 'skip', 'rollback', 'abort'] as const)

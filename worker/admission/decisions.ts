@@ -66,7 +66,10 @@ export async function checkDecision(
   if (why !== undefined) return { why }
   try {
     // Without rules, only a decision that starts a run is stored, so that the others outlast an outage of the audit log.
-    const isStart = update !== '' && authority.owners && (approval?.request ?? approval?.starts)
+    const isStart =
+      update !== '' &&
+      authority.owners &&
+      (approval?.request ?? approval?.starts ?? approval?.reloads ?? argument.reload)
     if (governs(policy) || isStart) await recordDecision(authority, policy, check, { by, signer, roles })
   } catch (error) {
     if (error instanceof InputError && !outageIn(error)) return { why: error.message }
@@ -150,6 +153,7 @@ async function recordDecision(
     harm,
     overrides,
     starts: starts && digestOf(starts),
+    reloads: argument.reload ? 'asked' : covered.reloads,
     emergency: argument.emergency,
   }
   const events = [checkedEvent(run, data)]
@@ -173,15 +177,20 @@ function requireAuthority(
   data: DecisionChecked,
   inventory: Inventory,
 ): void {
-  const { decision, by, signer, roles, update, harm, overrides, starts } = data
-  const { by: requester, standing, requirements, target } = admission
+  const { decision, by, signer, roles, update, harm, overrides, starts, reloads } = data
+  const { standing, requirements, target } = admission
+  // The terms of a reload are checked when the run adopts it.
+  const requester = reloads === undefined ? admission.by : ''
   const approval = withRequirements(
     { ...(harm && { harm }), ...(overrides !== undefined && { overrides }) },
     requirements,
   )
   const emergency = data.emergency && { signer }
   const others =
-    decision === 'approve' && !emergency && (standing === undefined || standing === 'schedule')
+    decision === 'approve' &&
+    !emergency &&
+    reloads === undefined &&
+    (standing === undefined || standing === 'schedule')
       ? othersOf(approval, policy, { ...admission, by: admission.creator ?? requester })
       : []
   const why =
@@ -193,7 +202,7 @@ function requireAuthority(
   const abilities = [
     'decide',
     ...(overrides === undefined ? [] : ['override' as const]),
-    ...(starts ? ['run' as const] : []),
+    ...(starts || reloads === 'asked' ? ['run' as const] : []),
   ] as const
   const subject = update === '' && standing ? { standing } : { person: by, signer, roles }
   requirePermission(policy, subject, abilities, target, inventory)

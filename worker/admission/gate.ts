@@ -110,8 +110,12 @@ export class Gate {
     if (spec) await this.#requireReadable(run, spec, request)
   }
 
-  async preflight(request: PreflightRequest): Promise<void> {
-    const run = await this.#run(request.run)
+  /** Checks an activity that gets the run's whole program. */
+  async ownProgram(
+    claimed: RunIdentity,
+    request: Pick<PreflightRequest, 'program' | 'inputs' | 'inventory'>,
+  ): Promise<void> {
+    const run = await this.#run(claimed)
     if (run === undefined) return
     const { kind = 'run', digest = digestOfInputs(request) } = run.admitted ?? {}
     const isSame = digestOf(request.program) === run.began.hash && digest === digestOfInputs(request)

@@ -7,7 +7,7 @@ import type { Program } from '../../dsl/program/program.ts'
 import type { OpenRecord } from '../record/open-record.ts'
 import { answered } from '../record/answered.ts'
 
-/** Trusted facts about a run. Only workers can write them. */
+/** Trusted facts about a run, with the program that it has reloaded last. Only workers can write them. */
 export type LedgerEntry = Awaited<ReturnType<Ledger['read']>>
 
 /** A bounded map that evicts its oldest entries. */
@@ -19,7 +19,14 @@ export class Recent<Value> extends Map<string, Value> {
   }
 }
 
-const names = ['run.began', 'run.requested', 'run.admitted', 'decision.checked', 'run.ended'] as const
+const names = [
+  'run.began',
+  'run.requested',
+  'run.admitted',
+  'run.reloaded',
+  'decision.checked',
+  'run.ended',
+] as const
 const ticketLastsMs = 5 * 60_000
 
 /**
@@ -41,11 +48,18 @@ export class Ledger {
   async read(key: string) {
     this.remember(key, await this.#orElse(async (store) => store.eventsNamed(key, names), []))
     const events = [...(this.#events.get(key)?.values() ?? [])]
+    const began = events.find((event) => event.name === 'run.began')?.data
+    const admitted = events.find((event) => event.name === 'run.admitted')?.data
+    const reloaded = events
+      .flatMap((event) => (event.name === 'run.reloaded' ? [event.data] : []))
+      .toSorted((a, b) => a.ask - b.ask)
+      .at(-1)
     return {
       key,
-      began: events.find((event) => event.name === 'run.began')?.data,
+      reloaded,
+      began: began && { ...began, ...(reloaded && { hash: reloaded.hash, program: reloaded.program }) },
       requested: events.find((event) => event.name === 'run.requested')?.data,
-      admitted: events.find((event) => event.name === 'run.admitted')?.data,
+      admitted: admitted && { ...admitted, ...reloaded?.admission },
       decisions: events.flatMap((event) => (event.name === 'decision.checked' ? [event.data] : [])),
       hasEnded: events.some(({ name }) => name === 'run.ended'),
     }
@@ -61,6 +75,8 @@ export class Ledger {
   remember(key: string, events: readonly NewEvent[], program?: Program): void {
     if (program) this.#programs.set(digestOf(program), program)
     const known = new Map(this.#events.get(key))
+    // The order becomes that of the audit log, which also has the events of other workers.
+    for (const event of events) known.delete(event.id)
     for (const event of events) known.set(event.id, event)
     if (known.size > 0) this.#events.set(key, known)
   }

@@ -4,7 +4,9 @@ import { backupRequester } from '../../dsl/policy/signed.ts'
 import { systemOf } from '../../dsl/systems.ts'
 import { type LockAddress, lockId, lockLabel } from '../../dsl/program/lock.ts'
 import type { LockHolder, LockMemo } from '../../workflows/contract/lock.ts'
-import type { HolderRequest } from '../../workflows/contract/run-api.ts'
+import { defined } from '../../dsl/util/json.ts'
+import { withResponseTimeout } from '../monitoring/answer-within.ts'
+import type { HolderRequest, RunStatus } from '../../workflows/contract/run-api.ts'
 import { describeActiveRun, describeWorkflow } from './describe.ts'
 
 export interface HolderWait {
@@ -19,23 +21,57 @@ const pollMs = 300
  */
 export async function findLockHolder(
   client: Client,
-  { untilFree, ...address }: HolderRequest,
+  { untilFree, idle, ...address }: HolderRequest,
   waiting: HolderWait,
 ): Promise<LockHolder | null> {
   let lock = await openLock(client, address)
   const awaited = untilFree ? lock?.runId : undefined
-  while (lock && lock.runId === awaited) {
+  for (let polls = 1; lock && lock.runId === awaited; polls++) {
     waiting.heartbeat()
     await sleep(pollMs, undefined, { signal: waiting.signal })
+    if (idle && polls % 10 === 0 && (await readStatus(client, lock.memo))?.idle) break
     lock = await openLock(client, address)
   }
-  return lock ? holderOf(client, address, lock.memo) : null
+  return lock ? holderOf(client, address, lock.memo, idle) : null
 }
 
-export async function holderOf(client: Client, address: LockAddress, memo: LockMemo): Promise<LockHolder> {
-  const { run, key, runbook, by, sinceMs } = memo
+/** A lock that a remedy has borrowed belongs to the lender again as soon as the remedy has ended. */
+export async function holderOf(
+  client: Client,
+  address: LockAddress,
+  memo: LockMemo,
+  asksIfIdle = false,
+): Promise<LockHolder> {
+  const { run, key, runbook, by, sinceMs, lentBy } = memo
   const running = (await describeActiveRun(client, run, key)) !== undefined
-  return { run, key, runbook, by, sinceMs, ...address, running, ...brevityOf(memo) }
+  if (!running && lentBy) return holderOf(client, address, lentBy, asksIfIdle)
+  const status = running && asksIfIdle ? await readStatus(client, memo) : undefined
+  const idle = status?.lentTo ? undefined : status?.idle
+  return {
+    run,
+    key,
+    runbook,
+    by,
+    sinceMs,
+    ...address,
+    running,
+    ...brevityOf(memo),
+    ...defined({ lentBy, idle }),
+  }
+}
+
+/** Returns the status of an active run, or undefined if it has ended or does not respond. */
+export async function readStatus(client: Client, { run, key }: Pick<LockMemo, 'run' | 'key'>) {
+  if ((await describeActiveRun(client, run, key)) === undefined) return undefined
+  const query = () => client.workflow.getHandle(run).query<RunStatus>('status')
+  return withResponseTimeout(10_000, query).catch(() => undefined)
+}
+
+/** Returns the run that holds a cluster's lock while it waits for a person. */
+export async function findWaitingRun(client: Client, cluster: string): Promise<RunStatus | undefined> {
+  const lock = await openLock(client, { cluster })
+  const status = lock && (await readStatus(client, lock.memo))
+  return status?.idle === 'waiting' ? status : undefined
 }
 
 /** `quorate install` starts its first backups as `scheduler`. */

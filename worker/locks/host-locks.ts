@@ -29,25 +29,26 @@ export async function readHostLocks(client: Client, request: HostLocksRequest): 
   const wanted = new Set(request.hosts)
   const [first] = all
     .flatMap(({ place, memo }) => {
-      const host = memo?.key === request.key ? undefined : memo?.hosts?.find((one) => wanted.has(one))
+      const isOwn = memo?.key === request.key || memo?.key === request.partner
+      const host = isOwn ? undefined : memo?.hosts?.find((one) => wanted.has(one))
       return memo === undefined || host === undefined ? [] : [{ place, memo, host }]
     })
     .toSorted((a, b) => (a.memo.key < b.memo.key ? -1 : 1))
   const holder = first
-    ? { ...(await holderOf(client, { place: first.place }, first.memo)), hosts: [first.host] }
-    : await findClusterHolder(client, request.clusters)
+    ? { ...(await holderOf(client, { place: first.place }, first.memo, true)), hosts: [first.host] }
+    : await findClusterHolder(client, request)
   return { ...(holder && { holder }), ...(own !== undefined && { own }), ...(free !== undefined && { free }) }
 }
 
 async function findClusterHolder(
   client: Client,
-  clusters: readonly string[],
+  { clusters, partner }: HostLocksRequest,
 ): Promise<LockHolder | undefined> {
   const all = await Promise.all(
     clusters.map(async (cluster) => ({ cluster, lock: await openLock(client, { cluster }) })),
   )
-  const first = all.find(({ lock }) => lock !== undefined)
-  return first?.lock && holderOf(client, { cluster: first.cluster }, first.lock.memo)
+  const first = all.find(({ lock }) => lock !== undefined && lock.memo.key !== partner)
+  return first?.lock && holderOf(client, { cluster: first.cluster }, first.lock.memo, true)
 }
 
 /**

@@ -2,7 +2,7 @@ import type { RecordedChange, RecordedRuns } from '../../activities/engine/actio
 import type { Archive } from '../../audit/record/archive.ts'
 import type { AuditEvent } from '../../audit/record/event.ts'
 import { missingStepFinder } from '../../audit/verify/missing-steps.ts'
-import { recordOf } from '../../dsl/util/json.ts'
+import { mapIn, recordOf, type Values } from '../../dsl/util/json.ts'
 
 export const recordedRuns = (store: () => Promise<Archive>): RecordedRuns => ({
   async open() {
@@ -35,6 +35,24 @@ export const recordedRuns = (store: () => Promise<Archive>): RecordedRuns => ({
     }
     // Part of a run's actions would suggest that the others did not happen.
     return (await finder.incomplete((digest) => record.blob(digest))) ? [] : done
+  },
+  async changesOf(key) {
+    const changes: {
+      step: string | undefined
+      action: string
+      effect: RecordedChange['effect']
+      with: Values
+    }[] = []
+    for (const { name, data, step, action = '', attempt = 1 } of await (
+      await store()
+    ).eventsNamed(key, stepEvents)) {
+      if (name === 'action.begun' && data.effect !== 'read')
+        changes.push({ step, action, effect: data.effect, with: mapIn(data.with) })
+      const begun =
+        name === 'action.refused' && attempt === 1 ? changes.findLastIndex((one) => one.step === step) : -1
+      if (begun >= 0) changes.splice(begun, 1)
+    }
+    return changes
   },
   async *recoveries(cluster) {
     const record = await store()

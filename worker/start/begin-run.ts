@@ -51,9 +51,8 @@ export async function beginRun(request: LoadRequest, parts: WorkerParts): Promis
     ...checked,
     reach: reachOf({ ...begun, ...checked }, inventory),
     ...probe,
-    ...servicesOf(loaded, inventory, catalogue),
-    ...watchSpecOf({ ...begun, ...checked }, inventory, catalogue),
-    ...(Object.values(loaded.program.actions).some((one) => one.recovery === 'survey') && { recovers: true }),
+    ...traitsOf({ ...begun, ...checked }, inventory, catalogue),
+    ...(isBackup(loaded, catalogue) && { isBackup: true }),
     ...(planId !== undefined && { plan: await readPlanPin(parts.client, planId, loaded) }),
   }
   const pin = run.plan ?? request.plan
@@ -70,6 +69,24 @@ export async function beginRun(request: LoadRequest, parts: WorkerParts): Promis
   if (pin?.lock !== undefined) await recordPlan(pin, request, environment)
   return recorded
 }
+
+const isBackup = ({ program }: Loaded, catalogue: WorkerParts['catalogue']): boolean =>
+  program.cluster !== undefined &&
+  program.effect !== 'read' &&
+  Object.values(program.actions).every(
+    ({ name, effect }) => effect === 'read' || catalogue.get(name)?.backsUp,
+  )
+
+/** Returns what the workflow must know about a program's actions. */
+export const traitsOf = (
+  run: LoadedRun,
+  inventory: Inventory,
+  catalogue: WorkerParts['catalogue'],
+): Pick<LoadedRun, 'services' | 'watch' | 'recovers'> => ({
+  ...servicesOf(run, inventory, catalogue),
+  ...watchSpecOf(run, inventory, catalogue),
+  ...(Object.values(run.program.actions).some((one) => one.recovery === 'survey') && { recovers: true }),
+})
 
 function servicesOf(
   loaded: Loaded,
@@ -204,7 +221,7 @@ async function announcing({ channels, remindAfterMs }: WorkerParts, runId: strin
  * Throws `InputError` if the run contains a secret: anyone can read Temporal's history, and the audit log is retained
  * for years.
  */
-function refuseSecrets({ program, inputs }: Loaded): void {
+export function refuseSecrets({ program, inputs }: Loaded): void {
   const found = (part: object): string => secrets.named(JSON.stringify(part)).join(', ')
   const [inProgram, inInputs] = [found(program), found(inputs)]
   if (inProgram !== '')

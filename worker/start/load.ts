@@ -2,7 +2,7 @@ import { InputError } from '../../activities/common/failure.ts'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import { digestOf } from '../../audit/record/chain.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
-import { inventoryFacts } from '../../dsl/inventory/inventory-facts.ts'
+import { type InventoryFacts, inventoryFacts } from '../../dsl/inventory/inventory-facts.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { keepInventory } from '../../dsl/inventory/kept-inventory.ts'
 import { render } from '../../dsl/expression/expression.ts'
@@ -43,7 +43,7 @@ export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
     inputs: checked.value,
     hash,
     ...(warnings.length > 0 && { warnings }),
-    ...keptOf(program, checked.value, inventory),
+    ...keptOf(program, checked.value, inventoryFacts(inventory)),
   }
   return { ...loaded, ...inventoryDigestOf(loaded) }
 }
@@ -58,8 +58,12 @@ function inventoryDigestOf({ program, inputs, inventory }: Loaded): Pick<Loaded,
  * Returns the inventory values that the run reads. Throws `InputError` if one is missing, or is a secret that Temporal
  * and the audit log would store.
  */
-function keptOf(program: Program, inputs: Loaded['inputs'], all: Inventory): Pick<Loaded, 'inventory'> {
-  const kept = keepInventory(program, inputs, inventoryFacts(all))
+export function keptOf(
+  program: Program,
+  inputs: Loaded['inputs'],
+  facts: InventoryFacts,
+): Pick<Loaded, 'inventory'> {
+  const kept = keepInventory(program, inputs, facts)
   if (!kept.ok)
     throw new InputError(
       `"${program.name}" cannot run with this inventory. Nothing was changed.\n${kept.problems.join('\n')}`,

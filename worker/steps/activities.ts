@@ -17,13 +17,21 @@ import type { Recovery } from '../../views/recovery.ts'
 import { findOpening, type OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import type { IncidentLoadRequest } from '../../workflows/contract/incident.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
-import type { HostLocksRequest, MarksRequest } from '../../workflows/contract/lock.ts'
+import { awaitReturn, borrow, checkBorrower } from '../locks/loans.ts'
+import type {
+  BorrowRequest,
+  HostLocksRequest,
+  LoanRequest,
+  MarksRequest,
+} from '../../workflows/contract/lock.ts'
 import type {
   DecisionCheck,
   EvidenceRequest,
   FleetLoadRequest,
   HolderRequest,
   LoadRequest,
+  ReloadAdoption,
+  ReloadRequest,
   RunStatus,
 } from '../../workflows/contract/run-api.ts'
 import type {
@@ -46,12 +54,15 @@ import { attemptNumber } from './hand-back.ts'
 import { isShutdown, withExplainedReason } from './interruption.ts'
 import { beginIncident, readRemedyFacts } from '../alerts/incidents.ts'
 import { type AroundStep, withHooks } from './step-hooks.ts'
-import { findLockHolder, whyUnlocked } from '../locks/holder.ts'
+import { findLockHolder, findWaitingRun, whyUnlocked } from '../locks/holder.ts'
 import { readHostLocks, readLockedHosts } from '../locks/host-locks.ts'
 import type { LockLeases } from '../locks/marks.ts'
 import { notifyChannels } from '../notifications/notify.ts'
 import { actionNamed, checkCommands, planningFor } from '../start/try-plan.ts'
 import { preflight } from '../start/preflight.ts'
+import { adoptReload } from '../reload/adopt.ts'
+import { hasRunbookChanged, prepareReload } from '../reload/prepare.ts'
+import { unpacked } from '../../workflows/run/packed.ts'
 import { recordEvidence } from '../record/put-on-record.ts'
 import type { WorkerParts } from '../parts.ts'
 import { outlastOutage } from '../../activities/engine/execute/outage.ts'
@@ -92,7 +103,13 @@ function openActivities(options: ActivityOptions) {
     notify({ ...request, to: await options.channels().then(Object.keys, () => []) }, options)
   return {
     'quorate.decision': (check: DecisionCheck) =>
-      withRedaction(() => checkDecision(authority, check, tellEverybody)),
+      withRedaction(async () => {
+        const verdict = await checkDecision(authority, check, tellEverybody)
+        const isPlainRetry = check.decision === 'retry' && !check.argument.reload && verdict.why === undefined
+        return isPlainRetry && (await hasRunbookChanged(check.run, options))
+          ? { ...verdict, isEdited: true }
+          : verdict
+      }),
     'quorate.ticket': (request: ElsewhereRequest) => withRedaction(() => gate.useTicket(request)),
     // The program is not redacted, because that would invalidate its hash. Programs with secrets are rejected instead.
     'quorate.load': (request: LoadRequest) => asInputFailure(() => beginRun(request, options)),
@@ -126,6 +143,27 @@ function gatedActivities(options: ActivityOptions) {
     'quorate.evidence': gated(
       ({ key }: EvidenceRequest) => gate.ownRecord(key),
       (request) => recordEvidence(request, environment),
+    ),
+    // As in `quorate.load`, the program is not redacted.
+    'quorate.reload': (sent: ReloadRequest | Uint8Array) =>
+      asInputFailure(async () => {
+        const request = unpacked(sent)
+        await gate.ownProgram(request.run, request.loaded)
+        return prepareReload(request, options)
+      }),
+    'quorate.adopt': (request: ReloadAdoption) =>
+      asInputFailure(() => gate.unconfined([], request.run.key).then(() => adoptReload(request, options))),
+    'quorate.borrow': gated(
+      ({ run }: BorrowRequest) => gate.unconfined([], run.key),
+      (request) => asInputFailure(() => borrow(request, options)),
+    ),
+    'quorate.lend': gated(
+      ({ run }: LoanRequest) => gate.ownRecord(run.key),
+      (request) => asInputFailure(() => checkBorrower(request, options)),
+    ),
+    'quorate.lent': gated(
+      ({ run, clusters = [] }: LoanRequest) => gate.clusters(clusters, run.key),
+      (request) => withHeartbeat((signal) => awaitReturn(request, options, signal)),
     ),
     'quorate.marks': gated(
       (request: MarksRequest) =>
@@ -168,7 +206,7 @@ function gated<Input, Output>(
 
 const checkAhead = (request: PreflightRequest, options: ActivityOptions) =>
   repeatedAfterOutage(auditWaitOfActivity(), (signal) =>
-    options.gate.preflight(request).then(() => preflight(request, options, signal)),
+    options.gate.ownProgram(request.run, request).then(() => preflight(request, options, signal)),
   )
 
 /** Observes members for an admitted run. A custom change can reach any host, so they can belong to any cluster. */
@@ -251,6 +289,7 @@ function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {
     lockedHosts: (signal) => readLockedHosts(client, run, signal),
     whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
     tryPlan: planningFor(request.run, options, context.cancellationSignal),
+    findWaitingRun: (cluster) => findWaitingRun(client, cluster),
     callExternalActivity: (call, signal) => runExternalActivity(options, call, signal),
   }
 }

@@ -6,7 +6,7 @@ import { continuousBackupId } from '../../workflows/contract/continuous-backup.t
 import type { RunMemo } from '../../workflows/contract/run-api.ts'
 import { ticketOf } from '../admission/identify.ts'
 import { describeWorkflow } from '../locks/describe.ts'
-import { ownLocks } from '../locks/holder.ts'
+import { ownLocks, readStatus } from '../locks/holder.ts'
 import type { WorkerParts } from '../parts.ts'
 import { keepRepeating } from '../repeat.ts'
 import type { CompleteUntilTimes } from '../../activities/engine/action/background.ts'
@@ -50,13 +50,14 @@ export function keepContinuousBackups(parts: WorkerParts, isRunning: (cluster: s
   return keepRepeating(5000, start, (why) => say(`Cannot start continuous backups: ${why}`))
 }
 
-/** Starts a backup. Returns false if another run is active on the cluster. */
+/** Starts a backup. Returns false if another run is working on the cluster. */
 export async function startSnapshot(
   { client, gate, taskQueue, environment }: WorkerParts,
   cluster: string,
   reason: string,
 ): Promise<boolean> {
-  if ((await ownLocks(client, taskQueue).holder(cluster)) !== undefined) return false
+  const holder = await ownLocks(client, taskQueue).holder(cluster)
+  if (holder && !(await readStatus(client, holder))?.idle) return false
   const { backup: runbook = '' } = systemOf(own((await environment.inventory()).clusters, cluster)).runbooks
   const memo: RunMemo = { by: 'continuous backup', reason, wait: true, proof: { ticket: true } }
   try {

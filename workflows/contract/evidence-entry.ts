@@ -18,9 +18,10 @@ interface Question extends Pick<Approval, 'brief' | 'by' | 'people' | 'notReques
   readonly step: string
   readonly summary: string
   /**
-   * What is being asked about: an approval, manual work, a value, a guard override, an unsigned start, or a failure.
+   * What is being asked about: an approval, manual work, a value, a guard override, an unsigned start, a corrected
+   * runbook, or a failure.
    */
-  readonly what: 'approval' | 'manual' | 'value' | 'override' | 'request' | FailureKind
+  readonly what: 'approval' | 'manual' | 'value' | 'override' | 'request' | 'reload' | FailureKind
   /** The question or failure message. At most 4000 characters. */
   readonly message: string
   readonly offers: readonly DecisionKind[]
@@ -39,12 +40,13 @@ interface Expired {
 /** A user sent a decision. */
 export interface DecisionEntry {
   readonly kind: 'decision'
-  readonly decision: UpdateName | 'cancel'
+  /** `remedy`: the user has started the runbook in `value` under this run's lock. */
+  readonly decision: UpdateName | 'cancel' | 'remedy'
   readonly outcome: 'accepted' | 'refused'
   /** Why the decision was refused. */
   readonly why?: string
   /** Set if the worker's owner can confirm the refused decision, with the fields that this needs. */
-  readonly held?: { readonly typed?: string; readonly value?: Json }
+  readonly held?: { readonly typed?: string; readonly value?: Json; readonly reload?: true }
   /** The user, as reported by the client. */
   readonly by: string
   /** The identity of the client, from Temporal's history. */

@@ -1,3 +1,7 @@
+import type { ClusterStatus } from '../../dsl/inventory/member-status.ts'
+import type { Borrower, Remedy, RunIdentity } from './ports.ts'
+import type { NamedUser, RunStatus } from './run-api.ts'
+
 /** The memo of a lock workflow, such as `quorate-lock/CLUSTER`. It describes the run that holds the lock. */
 export interface LockMemo {
   readonly run: string
@@ -8,13 +12,15 @@ export interface LockMemo {
   /** For a host lock: all locked hosts, and the clusters they belong to. */
   readonly hosts?: readonly string[]
   readonly clusters?: readonly string[]
+  /** For a remedy: the waiting run that gets the lock back. */
+  readonly lentBy?: LockMemo
 }
 
 /**
  * A run that holds a lock. The lock is identified by `cluster`, `name` or `place` (a host lock slot). For a host lock,
  * `hosts` has the conflicting host.
  */
-export interface LockHolder extends LockMemo {
+export interface LockHolder extends LockMemo, Pick<RunStatus, 'idle'> {
   readonly cluster?: string
   readonly name?: string
   readonly place?: number
@@ -44,6 +50,8 @@ export interface MarksFound {
 export interface HostLocksRequest {
   /** The key of the requesting run. */
   readonly key: string
+  /** The key of a run whose locks do not count, because it has lent them to this run. */
+  readonly partner?: string | undefined
   readonly hosts: readonly string[]
   readonly clusters: readonly string[]
 }
@@ -54,4 +62,24 @@ export interface HostLocks {
   /** The slot held by the requesting run. */
   readonly own?: number
   readonly free?: number
+}
+
+/** Input of the `quorate.borrow` activity, which a remedy runs. `return` waits until the lender has its lock again. */
+export interface BorrowRequest extends NamedUser {
+  readonly op: 'ask' | 'return'
+  readonly run: RunIdentity
+  readonly lender: Pick<LockMemo, 'run' | 'key'>
+}
+
+/** Input of the `quorate.lend` and `quorate.lent` activities, which the waiting run runs. */
+export interface LoanRequest {
+  readonly run: RunIdentity
+  readonly borrower: Borrower
+  readonly clusters?: readonly string[]
+}
+
+export interface LoanEnd extends Pick<Remedy, 'outcome' | 'changed' | 'replaced' | 'isUnknown' | 'standing'> {
+  /** The hosts and members that the remedy has started. */
+  readonly started: readonly string[]
+  readonly sight?: ClusterStatus
 }

@@ -13,6 +13,8 @@ import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-t
 import type { DownMember } from '../../dsl/inventory/down-members.ts'
 import type { Observed, ObserveRequest, WatchSpec, WatchState } from '../../dsl/inventory/watched-members.ts'
 import type { Program } from '../../dsl/program/program.ts'
+import type { Person } from '../../dsl/policy/person.ts'
+import type { LoadedRun } from './run-api.ts'
 
 /**
  * The interface between the interpreter and its environment. Production implements it with Temporal; unit and runbook
@@ -45,8 +47,15 @@ export interface Ports {
   findOpening?(request: OpeningRequest, summary: string, ignoresCancel: boolean): Promise<FoundOpening>
   /** The run's clock, in milliseconds since 1970. */
   now(): number
-  /** Waits for a decision. Throws `StepFailure` if the approval expires (`Waiting.approval.expiresMs`). */
-  decide(waiting: Waiting): Promise<Decision>
+  /**
+   * Waits for a decision. Returns undefined if the question is out of date. Throws `StepFailure` if the approval
+   * expires (`Waiting.approval.expiresMs`).
+   */
+  decide(waiting: Waiting, state: () => RunState): Promise<Decision | undefined>
+  /** The runs that have repaired the cluster under this run's lock, oldest first. */
+  remedies?(): readonly Remedy[]
+  /** Ends this execution and resumes with a corrected runbook. Returns only if that is refused, with the reason. */
+  reload?(reload: Reload, by: string, state: () => RunState): Promise<string>
   /**
    * Waits for a decision while steps run. Returns undefined if the question is withdrawn or the run is cancelled. If
    * this method is missing, early questions are not asked.
@@ -115,6 +124,8 @@ export interface ActionCall {
   readonly summary: string
   /** Unique within the run: the step's key, prefixed with its enclosing iterations, such as `move[etcd-1]/stop`. */
   readonly step: string
+  /** Names the step's remote jobs instead of `step`. See `RunState.jobs`. */
+  readonly job?: string
   readonly with: Readonly<Record<string, Json>>
   /**
    * The timeout for one attempt. The port retries only if the worker died. The interpreter handles all other retries.
@@ -201,6 +212,34 @@ export interface RunIdentity {
   readonly cluster?: string
   /** The lock of a run without a cluster. `label` is the name, or some of the hosts. */
   readonly lock?: { readonly kind: 'name' | 'hosts'; readonly label: string }
+  /** Set for a backup that does not hold the cluster's lock: the waiting run that does. */
+  readonly beside?: string
+}
+
+/** A run that repairs a cluster under the lock of a waiting run. */
+export interface Borrower {
+  readonly run: string
+  readonly key: string
+  readonly runbook: string
+  readonly by: string
+  readonly signer?: string
+}
+
+/** What such a run has left behind. Names are those of hosts and members. */
+export interface Remedy extends Borrower {
+  /** How it ended, in words. */
+  readonly outcome: string
+  readonly endedMs: number
+  readonly changed: readonly string[]
+  readonly replaced: readonly string[] | 'all'
+  /** Set if its changes could not be read, so that everything counts as replaced. */
+  readonly isUnknown?: true
+  /** The members that the waiting run had stopped, and that no longer are. */
+  readonly restarted: readonly string[]
+  /** The state of the members afterwards, in words. */
+  readonly standing: string
+  /** The steps of the waiting run that had been attempted without success. */
+  readonly tried: readonly string[]
 }
 
 /**
@@ -265,8 +304,32 @@ export interface Waiting {
   readonly takesBack: readonly string[]
   /** Summary of the called runbook that a retry restarts, if retrying only the step would not help. */
   readonly anew?: string
-  /** Why an earlier rollback attempt was abandoned. */
+  /** What has happened since the run last asked, such as a rollback that was withdrawn. */
   readonly note?: string
+  /** Set if `retry` can reload the runbook, even if a plain `retry` is not offered. */
+  readonly canReload?: true
+  /** Set if a rollback failed before it had changed anything. */
+  readonly rollbackFailed?: true
+  /** The hosts and members that the first 100 steps of a rollback would change, as far as they are known. */
+  readonly undoes?: readonly string[]
+  /** The steps that a rollback would leave in place because of a remedy, with the reason. */
+  readonly leftInPlace?: string
+  /** Set while a remedy holds the lock. No decision is accepted until it has ended. */
+  readonly lentTo?: Borrower
+}
+
+/** A corrected runbook that a waiting run can go on with. */
+export interface Reload {
+  readonly loaded: LoadedRun
+  /** The sha256 of the new program, inputs and inventory values. */
+  readonly digest: string
+  /** Lines that start with `+`, `-`, a space, or `@` for a heading. */
+  readonly difference: readonly string[]
+  readonly warnings: readonly string[]
+  /** The parts of the run's state that refer to unfinished steps. */
+  readonly state: Pick<RunState, 'tried' | 'jobs' | 'begun'>
+  /** Missing if the edit only has to be confirmed. */
+  readonly approval?: Pick<Approval, 'required' | 'people' | 'notRequester'>
 }
 
 /** Who started a run, why, and with what. */
@@ -322,12 +385,16 @@ export interface Approval {
   readonly required?: readonly Requirement[]
   /** The run that an incident starts after the approval. */
   readonly starts?: { readonly runbook: string; readonly inputs: Json }
-  /** Set if the question is whether to allow an unsigned start. It is answered with `confirm`. */
+  /** Set if the question is whether to allow an unsigned start or a reload. It is answered with `confirm`. */
   readonly request?: true
+  /** The `digest` of the corrected runbook that the question is about. */
+  readonly reloads?: string
+  /** Who has reloaded it, and so counts as the requester, and what it changes. */
+  readonly edit?: Person & Pick<Reload, 'difference'>
 }
 
 /** The subject of an approval, as structured data. */
-export type Covered = Pick<Approval, 'harm' | 'overrides' | 'starts' | 'request'>
+export type Covered = Pick<Approval, 'harm' | 'overrides' | 'starts' | 'request' | 'reloads'>
 
 export interface Decision {
   readonly kind: DecisionKind
@@ -340,6 +407,8 @@ export interface Decision {
   readonly emergency?: true
   /** The validated value of an `answer`. */
   readonly value?: Json
+  /** Set for a `retry` with a corrected runbook. */
+  readonly reload?: Reload
 }
 
 export type StepStatus = (typeof stepStatuses)[number]
@@ -391,6 +460,8 @@ export interface RunState {
   readonly results: Readonly<Record<string, StepResult>>
   /** Steps that were attempted without success, with their worst failure. They may have partly taken effect. */
   readonly tried: Readonly<Record<string, 'failed' | 'unknown'>>
+  /** The names of the remote jobs of failed steps that a reload has edited or moved. */
+  readonly jobs?: Readonly<Record<string, string>>
   /** Failures that did not prompt for a decision. The key is the path of the rescued step or failed `always` step. */
   readonly failures?: Readonly<Record<string, Failure>>
   /** Paths of the steps that have started and have an `always`. */

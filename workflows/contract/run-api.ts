@@ -10,11 +10,12 @@ import type { Signature, StartProof } from '../../dsl/policy/signed.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
 import type { LockAddress } from '../../dsl/program/lock.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
-import type { LockHolder } from './lock.ts'
+import type { LockHolder, LockMemo } from './lock.ts'
 import type { RunFlags } from './old-histories.ts'
 import type { DecisionEntry, EvidenceEntry } from './evidence-entry.ts'
 import type {
   Approval,
+  Borrower,
   Covered,
   GateCall,
   NoticeResult,
@@ -64,6 +65,8 @@ export interface UpdateArgument {
   readonly covers?: Covered
   /** Approves without other approvers. Requires an emergency role, a personal key and a comment. */
   readonly emergency?: true
+  /** For `retry`: read the runbook again, and ask whether to go on with it. */
+  readonly reload?: true
 }
 
 /** Input of the `quorate.decision` activity, which checks a decision against the current policy. */
@@ -89,10 +92,34 @@ export interface DecisionVerdict {
   readonly needsOwner?: true
   /** The signer who vouches for the user. */
   readonly signer?: string
+  /** Set for a `retry` if the runbook has been edited since the run loaded it. */
+  readonly isEdited?: true
+}
+
+/** Input of the `quorate.reload` activity, which returns a `Reload` or throws `InputError`. */
+export interface ReloadRequest {
+  readonly run: RunIdentity
+  readonly loaded: LoadedRun
+  readonly state: RunState
+  readonly startedAt: string
+  /** The names of the inputs that the requester gave. */
+  readonly given: readonly string[]
+  /** True if a rollback has failed, so that the defect may be in an undo step. */
+  readonly mayEditUndo: boolean
+}
+
+/** Input of the `quorate.adopt` activity, which records a reload or throws `InputError`. */
+export interface ReloadAdoption {
+  readonly run: RunIdentity
+  /** The number of the question that showed the edit. */
+  readonly ask: number
+  readonly by: string
+  readonly loaded: LoadedRun
+  readonly difference: readonly string[]
 }
 
 /** An unsigned decision that waits for the worker's owner. `number` is that of its entry in the journal. */
-export interface UnconfirmedDecision extends Pick<UpdateArgument, 'typed' | 'value'> {
+export interface UnconfirmedDecision extends Pick<UpdateArgument, 'typed' | 'value' | 'reload'> {
   readonly number: number
   readonly decision: UpdateName
   readonly by: string
@@ -109,6 +136,8 @@ export interface UpdateAnswer {
   readonly brief?: string
   /** The number of approvals still required, if any. */
   readonly missing?: number
+  /** Set if a `retry` uses the run's own program, although the runbook has been edited. */
+  readonly isEdited?: true
 }
 
 /** The decisions currently available, and why the others are not. */
@@ -144,7 +173,7 @@ export interface EvidenceRequest {
 export type NamedUser = { readonly by: string; readonly signer?: string }
 
 /** The `status` query. `by` is the user who started the run. */
-export interface RunStatus extends NamedUser {
+export interface RunStatus extends NamedUser, Pick<LoadedRun, 'reloadedAt'> {
   readonly reach?: Reach
   readonly run: RunIdentity
   readonly title: string
@@ -159,6 +188,10 @@ export interface RunStatus extends NamedUser {
   readonly paused?: NamedUser & { readonly reason: string; readonly sinceMs: number }
   /** The run that holds the lock, while this one waits for it. */
   readonly queuedBehind?: LockHolder
+  /** Set while the run does nothing: it is `waiting` for a person, or `sleeping` in a long `wait` step. */
+  readonly idle?: 'waiting' | 'sleeping'
+  /** The remedy that holds this run's lock. */
+  readonly lentTo?: Borrower
   readonly cancelRequested: boolean
   /** The channels that could not be notified of a question or the outcome, with the last error for each. */
   readonly untold?: NoticeResult['failed']
@@ -211,6 +244,8 @@ export interface RunMemo {
   readonly via?: 'assistant'
   /** Wait for the lock if another run holds it. By default, the run ends instead. */
   readonly wait?: boolean
+  /** The ID of a waiting run. If it holds the lock, this run borrows it as a remedy. */
+  readonly under?: string
   /** Measure the availability of the cluster during the run. The default is in the inventory. */
   readonly probe?: boolean
   /** Read the members during the run, so that clients can show them. */
@@ -429,6 +464,14 @@ export interface LoadedRun extends RunBasis, RunFlags {
    * Set if a step refers to something that does not exist or is not covered by the lock. The run then ends immediately.
    */
   readonly refusal?: StartRefusal
+  /** The number of the question at which the run last took over a corrected runbook. */
+  readonly reloadedAt?: number
+  /** Set if the run only takes a backup, so that a waiting run does not hold it up. */
+  readonly isBackup?: true
+  /** Set by such a run once it goes on without the lock. See `RunIdentity`. */
+  readonly beside?: string
+  /** Set by a remedy once it has borrowed the lock of this run. */
+  readonly under?: LockMemo
   /** The alerts that triggered an incident. */
   readonly alerts?: readonly Alert[]
 }
@@ -440,4 +483,6 @@ export type StartRefusal = Omit<StepRefusal, 'code'> & { readonly code?: 'not-av
 export type HolderRequest = LockAddress & {
   /** Return only after this lock is released. */
   readonly untilFree: boolean
+  /** Also ask the holder whether it is `idle`. With `untilFree`, return as soon as it is. */
+  readonly idle?: true
 }

@@ -1,7 +1,7 @@
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
 import { capitalized } from '../../dsl/util/text.ts'
 import { phaseAppearances } from '../../views/run/run.ts'
-import type { DecisionKind, RunPhase, UpdateName, Waiting } from '../contract/ports.ts'
+import type { Borrower, DecisionKind, RunPhase, UpdateName, Waiting } from '../contract/ports.ts'
 import type { Offered } from '../contract/run-api.ts'
 
 /** The part of a run's state that determines which decisions are possible. */
@@ -10,6 +10,7 @@ export interface RunSituation {
   readonly waiting: Waiting | undefined
   readonly paused: boolean
   readonly cancelRequested: boolean
+  readonly lentTo?: Borrower | undefined
 }
 
 export function offered(run: RunSituation): Offered {
@@ -20,12 +21,30 @@ export function offered(run: RunSituation): Offered {
   }
 }
 
+/** Returns why `retry` cannot reload the runbook now, or undefined if it can. */
+export function whyNoReload(run: RunSituation): string | undefined {
+  const { waiting } = run
+  if (waiting?.approval?.edit) return 'The run is already asking about an edit. Reject that first.'
+  if (waiting?.approval) return 'No step has failed. To correct the runbook, reject the question first.'
+  if (waiting && !waiting.canReload)
+    return notOffered('retry', run) ?? 'Only a run of a runbook can be reloaded.'
+  const { phase, paused, cancelRequested, lentTo } = run
+  return notOffered('retry', {
+    phase,
+    paused,
+    cancelRequested,
+    lentTo,
+    waiting: waiting && { ...waiting, offers: ['retry'] },
+  })
+}
+
 /** Returns why a decision is currently unavailable, or undefined if it is available. */
 export function notOffered(name: UpdateName, run: RunSituation): string | undefined {
   const reason = withheld(name, run)
   if (reason === undefined) return undefined
   if (ends.has(run.phase))
     return `The run has finished (${phaseWords(run.phase)}) and no longer accepts decisions.`
+  if (run.lentTo) return `${capitalized(reason)}.`
   if (name === 'pause' && run.paused && !run.cancelRequested)
     return `${capitalized(reason)}. Send "resume" to continue.`
   if (name === 'rollback' && run.phase === 'running' && !run.waiting)
@@ -36,6 +55,7 @@ export function notOffered(name: UpdateName, run: RunSituation): string | undefi
 
 function withheld(name: UpdateName, run: RunSituation): string | undefined {
   if (ends.has(run.phase)) return 'the run has finished'
+  if (run.lentTo) return `the remedy ${run.lentTo.run} holds this run's lock; decide once it has ended`
   if (name === 'pause' && run.cancelRequested)
     return 'the run is being cancelled and will stop before its next step'
   if (name === 'pause') return run.paused ? 'the run is already paused' : undefined

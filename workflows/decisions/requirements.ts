@@ -29,7 +29,7 @@ export const requiresApproval = (kind: HarmKind, requirements: readonly Requirem
   requirements !== undefined && isAtLeast(kind, leastHarm(requirements, false))
 
 /** Returns the subject of a question as structured data, or undefined if it has none. */
-export function coveredBy({ harm, overrides, starts, request }: Covered = {}): Covered | undefined {
-  const covered = defined({ harm, overrides, starts, request })
+export function coveredBy({ harm, overrides, starts, request, reloads }: Covered = {}): Covered | undefined {
+  const covered = defined({ harm, overrides, starts, request, reloads })
   return Object.keys(covered).length === 0 ? undefined : covered
 }

@@ -16,7 +16,7 @@ export function unconfirmedOf(
 ): readonly UnconfirmedDecision[] {
   let waiting: readonly UnconfirmedDecision[] = []
   for (const entry of entries) {
-    if (entry.kind !== 'decision' || entry.decision === 'cancel') continue
+    if (entry.kind !== 'decision' || entry.decision === 'cancel' || entry.decision === 'remedy') continue
     const { number, decision, by, comment, ask, held, outcome } = entry
     if (outcome === 'accepted')
       waiting = waiting.filter((one) => one.decision !== decision || (ask !== undefined && one.by !== by))

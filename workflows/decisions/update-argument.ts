@@ -91,6 +91,7 @@ const fields: Readonly<Record<keyof UpdateArgument, FieldRule>> = {
     accepts: (value) => isRecord(value) && JSON.stringify(value).length <= 20_000,
   },
   emergency: { wanted: 'true or omitted', accepts: (value) => value === true },
+  reload: { wanted: 'true or omitted', accepts: (value) => value === true },
 }
 
 export function isSignature(value: unknown): value is Signature {

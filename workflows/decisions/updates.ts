@@ -8,8 +8,8 @@ import type { Policy } from '../../dsl/policy/policy.ts'
 import type { DecisionVerdict, LoadedRun, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 import type { DecisionEntry, NewEntry } from '../contract/evidence-entry.ts'
 import type { Journal } from './journal.ts'
-import { notOffered, type RunSituation } from './offers.ts'
-import type { Decision, DecisionKind, RunIdentity, UpdateName, Waiting } from '../contract/ports.ts'
+import { notOffered, type RunSituation, whyNoReload } from './offers.ts'
+import type { Decision, DecisionKind, Reload, RunIdentity, UpdateName, Waiting } from '../contract/ports.ts'
 import { heldText } from './unconfirmed.ts'
 import { Sender } from './sender.ts'
 import { checkSignature, type SentDecision } from './signature.ts'
@@ -33,6 +33,8 @@ export interface Decidable extends RunSituation {
   readonly requester: string
   /** Returns the number of approvals still required. */
   decide(decision: Decision): number
+  /** Returns the corrected runbook, or why the run cannot go on with it. */
+  compareWithRunbook(loaded: LoadedRun, waiting: Waiting): Promise<Reload | string>
   pause(person: Person, reason: string): void
   /** Records who is about to cancel the run. */
   cancelling(person: Person): void
@@ -48,14 +50,14 @@ interface UpdateHandler {
   readonly accept: (run: Decidable, author: Decider, value: Json | undefined) => UpdateAnswer
 }
 
-type Decider = Author & Pick<Decision, 'signer' | 'emergency'> & Pick<DecisionEntry, 'roles'>
+type Decider = Author & Pick<Decision, 'signer' | 'emergency' | 'reload'> & Pick<DecisionEntry, 'roles'>
 
 const handlers: Readonly<Record<UpdateName, UpdateHandler>> = {
   approve: answerWith('approve', 'Approve the pending request. The run continues.'),
   reject: answerWith('reject', 'Reject the pending request. The step fails with your comment.'),
   confirm: answerWith('confirm', 'Confirm that the manual work is done.', '"typed"'),
   answer: answerWith('answer', 'Provide the requested value. The run continues.', '"value"'),
-  retry: answerWith('retry', 'Retry the failed step.'),
+  retry: answerWith('retry', 'Retry the failed step, or reload the runbook first.', '"reload"'),
   skip: answerWith('skip', 'Skip the failed step, if the runbook allows it.'),
   rollback: answerWith('rollback', 'Undo the completed steps, newest first, and end the run.'),
   abort: answerWith('abort', 'End the run and leave everything as it is.'),
@@ -166,9 +168,10 @@ function handle(
   const spec = name === 'answer' ? waiting?.approval?.answer : undefined
   const checked = spec && checkAnswer(spec, argument.value)
   const wrongValue = checked?.ok === false ? checked.message : undefined
-  const conclude = ({ why, needsOwner, signer: vouching }: DecisionVerdict): UpdateAnswer => {
+  const conclude = (verdict: DecisionVerdict, reload?: Reload): UpdateAnswer => {
+    const { why, needsOwner, signer: vouching, isEdited } = verdict
     if (why !== undefined && needsOwner) {
-      const held = defined({ typed: argument.typed, value: argument.value })
+      const held = defined({ typed: argument.typed, value: argument.value, reload: argument.reload })
       const waits = `${heldText(identity.id, run.journal.next)} ${why}`
       run.note({ ...entry, outcome: 'refused', why: waits, held })
       throw rejection(waits)
@@ -180,14 +183,15 @@ function handle(
     const value = checked?.ok ? checked.value : undefined
     const recorded = valueFor(waiting, value)
     const verified = defined({ signer: vouching })
-    const answer = handlers[name].accept(run, { ...author, ...verified }, value)
+    const answer = handlers[name].accept(run, { ...author, ...verified, ...defined({ reload }) }, value)
     run.note({
       ...entry,
       ...verified,
       ...(recorded !== undefined && { value: recorded }),
       outcome: 'accepted',
     })
-    return answer
+    if (!isEdited || !waiting?.canReload) return answer
+    return { ...answer, message: `${answer.message} ${editedText}`, isEdited }
   }
   const why = signature.ok ? (whyRefused(run, { name, argument, author }) ?? wrongValue) : signature.why
   if (why !== undefined || !hasChange(policy ? 'workers-check-decisions' : 'workers-check-every-decision'))
@@ -196,7 +200,7 @@ function handle(
   const requester =
     isAnAlert(run.requester) || run.requester === backupRequester
       ? undefined
-      : { by: run.loaded?.creator ?? run.requester, signer: run.loaded?.signer }
+      : (question?.approval?.edit ?? { by: run.loaded?.creator ?? run.requester, signer: run.loaded?.signer })
   const others =
     name === 'approve' && question?.approval ? othersOf(question.approval, policy, requester) : undefined
   const check = {
@@ -208,12 +212,27 @@ function handle(
   }
   // The run may continue while the worker checks the decision.
   const bound = { ...argument, ...defined({ ask: question?.ask }) }
-  return checkDecisionWithWorker(check, question?.approval).then((verdict) => {
+  const concludeIfOpen = (verdict: DecisionVerdict, reload?: Reload): UpdateAnswer => {
     const isPossible = verdict.why === undefined || verdict.needsOwner
     const stale = isPossible ? whyRefused(run, { name, argument: bound, author }) : undefined
-    return conclude(stale === undefined ? verdict : { why: stale })
+    return conclude(stale === undefined ? verdict : { why: stale }, reload)
+  }
+  return checkDecisionWithWorker(check, question?.approval).then((verdict) => {
+    if (!argument.reload || verdict.why !== undefined || !run.loaded || !question)
+      return concludeIfOpen(verdict)
+    return run
+      .compareWithRunbook(run.loaded, question)
+      .then((reload) =>
+        typeof reload === 'string' ? conclude({ why: notReloaded(reload) }) : concludeIfOpen(verdict, reload),
+      )
   })
 }
+
+const editedText =
+  'The runbook has been edited, but the run retries the version that it has loaded. If the step fails again, use `quorate retry --reload`.'
+
+const notReloaded = (why: string): string =>
+  `The runbook was not reloaded, and the run is still waiting. ${why.replace(/ ?Nothing was changed\./, '')}`
 
 /** Formats a validated value for display. */
 function valueFor(waiting: Waiting | undefined, value: Json | undefined): string | undefined {
@@ -231,7 +250,7 @@ const isAnswer = (name: UpdateName): name is DecisionKind => name !== 'pause' &&
 
 function entryOf(
   decision: UpdateName,
-  { step, ask, hash, value }: UpdateArgument,
+  { step, ask, hash, value, reload }: UpdateArgument,
   { by, comment, door }: Author,
   question: Waiting | undefined,
   { update, identity }: Sender,
@@ -245,6 +264,7 @@ function entryOf(
     door,
     comment,
     ...(decision === 'answer' && value !== undefined && { value: asText(value) }),
+    ...(reload && { value: 'reload' }),
     ...defined({ step: question?.failure.step, ask: question?.ask }),
     ...(Object.keys(named).length === 0 ? {} : { named }),
     update,
@@ -260,7 +280,9 @@ function whyRefused(run: Decidable, attempt: Attempt): string | undefined {
   if (hash !== undefined && !run.identity.hash.startsWith(hash))
     return `This decision is for program ${hash.slice(0, 12)}, but the run is executing ${run.identity.hash.slice(0, 12)}. Review the run (\`quorate show\`) and decide again.`
   const otherQuestion = run.waiting && isAnswer(name) ? whyOther(run.waiting, argument) : undefined
-  return otherQuestion ?? notOffered(name, run) ?? whyUnbound(run, attempt) ?? whyNotBy(run, attempt)
+  if (argument.reload && name !== 'retry') return 'Only "retry" can reload the runbook.'
+  const unavailable = argument.reload ? whyNoReload(run) : notOffered(name, run)
+  return otherQuestion ?? unavailable ?? whyUnbound(run, attempt) ?? whyNotBy(run, attempt)
 }
 
 /** Returns an error if an answer lacks a required field: `ask` if the question needs it, `ask` and `hash` if signed. */
@@ -319,6 +341,12 @@ function answerWith(kind: DecisionKind, description: string, ...extraFields: str
       if (!waiting) return { message: `Accepted: ${kind}.` }
       const missing = run.decide({ kind, ...person, reason: comment, ...(value !== undefined && { value }) })
       const { failure, ask } = waiting
+      if (person.reload)
+        return {
+          message: 'The run now asks whether to go on with the edit.',
+          step: failure.step,
+          ...defined({ ask }),
+        }
       const given = valueFor(waiting, value)
       const what = given === undefined ? kind : `answer “${given}” to`
       return { ...accepted(what, waiting, missing), step: failure.step, ...defined({ ask }) }
@@ -330,7 +358,7 @@ function answerWith(kind: DecisionKind, description: string, ...extraFields: str
 function accepted(what: string, waiting: Waiting, missing: number): UpdateAnswer {
   const { failure, approval } = waiting
   const more = missing === 1 ? '; 1 more approval is required' : `; ${missing} more approvals are required`
-  const question = approval ? ` The question was: ${oneLine(leadText(waiting), 300)}` : ''
+  const question = approval && !approval.edit ? ` The question was: ${oneLine(leadText(waiting), 300)}` : ''
   const brief = `Accepted: ${what} "${failure.summary}"${missing === 0 ? '' : more}.`
   return { message: `${brief}${question}`, ...(approval && { brief }), ...(missing > 0 && { missing }) }
 }

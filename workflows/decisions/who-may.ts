@@ -99,7 +99,7 @@ function whyNotAgain({ by, requester, approval, policy }: DecisionRequest): stri
   if (approval.people === undefined && !another) return undefined
   if (by === undefined) return 'Identify yourself ({"by": "…"}): this approval depends on who gives it.'
   if (another && isSamePerson(by, requester))
-    return `${by} started this run, so another user must approve it.`
+    return `${by} ${approval.edit ? 'reloaded the runbook' : 'started this run'}, so another user must approve it.`
   const already = approval.given?.find((given) => isSamePerson(given.by, by))
   if (!already) return undefined
   const missing = (approval.people ?? 1) - (approval.given?.length ?? 0)
@@ -179,7 +179,7 @@ function approvalTerms(approval: Approval, policy: Policy | undefined, requester
     people > 1 && `${people} different users must approve${soFar}.`,
     needsAnother(approval, policy) &&
       !isAnAlert(requester) &&
-      `${requester}, who started the run, cannot approve it.`,
+      `${requester}, who ${approval.edit ? 'reloaded the runbook' : 'started the run'}, cannot approve it.`,
     typed !== undefined && `To confirm it, type "${typed}".`,
     expiresMs !== undefined &&
       `The ${approval.request ? 'request expires' : 'step fails'} if it is not ${participles[consentTo(approval)]} by ${isoTime(expiresMs)}.`,

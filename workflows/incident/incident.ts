@@ -156,7 +156,7 @@ export class Incident {
           planned,
           state: seen.state,
         }
-      const why = `Run ${holder.run}, started by ${holder.by}, holds the lock on ${lockLabel(holder)}, so ${cure.runbook} cannot start. Wait for that run to finish, or abort it.`
+      const why = `Run ${holder.run}, started by ${holder.by}, holds the lock on ${lockLabel(holder)}, so ${cure.runbook} cannot start. ${holder.idle === 'waiting' ? 'That run is waiting. Inspect the cluster to learn whether to roll it back, or to start the remedy under its lock.' : 'Wait for that run to finish, or abort it.'}`
       return { ...byHand(why), holder }
     }
     return byHand(...refusals)

@@ -133,8 +133,10 @@ export function withheldWhileAsked(approval: Approval): Readonly<Partial<Record<
   const consent = consentTo(approval)
   const nothing = `nothing has failed; ${consent} or reject it`
   const others = approval.request
-    ? { approve: 'this is a request to start; confirm it instead' }
-    : otherConsents[consent]
+    ? { approve: `this is a request to ${approval.edit ? 'go on' : 'start'}; confirm it instead` }
+    : approval.edit
+      ? { confirm: 'this edit needs an approval; approve it instead' }
+      : otherConsents[consent]
   return { retry: nothing, skip: nothing, ...others }
 }
 

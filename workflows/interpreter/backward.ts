@@ -1,9 +1,10 @@
 import { outdatedStep } from '../../dsl/program/outdated.ts'
 import type { Step } from '../../dsl/program/program.ts'
 import type { Tally } from '../contract/run-api.ts'
+import { changedByRemedy, whyLeftInPlace } from './after-remedy.ts'
 import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
 import { StepFailure } from './failure.ts'
-import { partContext, type StepAt, type StepContext } from './step-context.ts'
+import { contextOf, partContext, type StepAt, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { askForDecision, type Direction, isEffect, passOver, type Run, skippedBy } from './run.ts'
 import { EndOfRun } from './run-end.ts'
@@ -30,6 +31,8 @@ export class Backward implements Direction {
   readonly undone = new Set<string>()
   /** Paths of the steps that were partially undone. */
   readonly incomplete = new Set<string>()
+  /** Why steps were left in place after a remedy. */
+  leftBecause: string | undefined
 
   constructor(run: Run) {
     this.#run = run
@@ -44,6 +47,7 @@ export class Backward implements Direction {
       for (const entry of entries) {
         const around = { ...partContext('undo', entry.context), scope: entry.context.scope.copy() }
         this.#incompleteEntry = false
+        if (this.#leavesInPlace(entry, around)) continue
         removals.push(this.#run.outline.addSteps(entry.context.path, entry.steps, around))
         const walker = new Walker(this.#run, this)
         if (!walker.recall(entry.steps, around)) await walker.walk(entry.steps, around)
@@ -53,6 +57,17 @@ export class Backward implements Direction {
       if (error instanceof RollbackWithdrawn) this.#withdraw(removals)
       throw error
     }
+  }
+
+  /** Decides at each entry's turn, because a remedy can run while the rollback waits. */
+  #leavesInPlace(entry: UndoEntry, around: StepContext): boolean {
+    const { memory, outline } = this.#run
+    const hasBegun = entry.steps.some((step) => memory.result(contextOf(step, around).path, true))
+    const why = hasBegun ? undefined : whyLeftInPlace(this.#run, entry)
+    if (why === undefined) return false
+    this.leftBecause = why
+    outline.mark(entry.context.path, { note: `not undone: ${why}` })
+    return true
   }
 
   beforeStep(): Promise<void> {
@@ -67,6 +82,10 @@ export class Backward implements Direction {
 
   async handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'> {
     const at = { step, context }
+    if (failure.code === changedByRemedy) {
+      this.leftBecause = failure.message
+      return passOver(this.#run, this, at, 'skipped', `not undone: ${failure.message}`)
+    }
     const isOutdated = failure.code === outdatedStep
     if (step.onFailure === 'continue' && !isOutdated)
       return passOver(this.#run, this, at, 'failed', failure.message)
@@ -78,7 +97,7 @@ export class Backward implements Direction {
     const offers: readonly DecisionKind[] = step.skippable ? ['retry', 'skip', 'abort'] : ['retry', 'abort']
     const skip = step.skippable ? {} : { skip: 'the runbook does not allow this step to be skipped' }
     this.#run.outline.mark(context.path, { status: 'waiting', note: failure.message })
-    const decision = await askForDecision(this.#run, this.#question(failure, offers, skip), this.phase)
+    const decision = await askForDecision(this.#run, () => this.#question(failure, offers, skip), this.phase)
     if (decision.kind === 'skip') return passOver(this.#run, this, at, 'skipped', skippedBy(decision))
     if (decision.kind === 'abort') throw this.#aborted(failure, decision)
     return 'retry'
@@ -89,8 +108,11 @@ export class Backward implements Direction {
     if (!approval.manual) throw new StepFailure('failed', 'an undo step cannot ask for approval')
     const failure: Failure = { ...notAnswered(approval), step: context.path, summary }
     this.#run.outline.mark(context.path, { status: 'asking', note: '' })
-    const question = this.#question(failure, ['confirm', 'reject', 'abort'], withheldWhileAsked(approval))
-    const decision = await askForDecision(this.#run, { ...question, approval }, this.phase)
+    const build = () => ({
+      ...this.#question(failure, ['confirm', 'reject', 'abort'], withheldWhileAsked(approval)),
+      approval,
+    })
+    const decision = await askForDecision(this.#run, build, this.phase)
     if (decision.kind === 'confirm') return decision
     if (decision.kind === 'abort') throw this.#aborted(failure, decision)
     throw rejected(approval, decision)

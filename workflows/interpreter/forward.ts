@@ -2,8 +2,10 @@ import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { outdatedStep } from '../../dsl/program/outdated.ts'
 import { isQuestion, type OnFailure, type Step } from '../../dsl/program/program.ts'
 import { consentTo } from '../../dsl/policy/decision-names.ts'
+import { listed } from '../../dsl/util/near.ts'
 import { defined } from '../../dsl/util/json.ts'
 import type { Tally } from '../contract/run-api.ts'
+import { changedByRemedy, namesToUndo, whyLeftInPlace } from './after-remedy.ts'
 import { Always } from './always.ts'
 import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
 import { type Backward, RollbackWithdrawn } from './backward.ts'
@@ -161,7 +163,7 @@ export class Forward implements Direction {
     const { watch, memory } = this.#run
     if (watch && failure.code === memberStopped && !memory.rollback)
       return this.#askAboutMembers(failed, watch)
-    if (failure.code === outdatedStep && !memory.rollback)
+    if ((failure.code === outdatedStep || failure.code === changedByRemedy) && !memory.rollback)
       return this.#whileOthersWait(failed, async () => {
         if (this.#run.early?.isOpen) await this.#run.early.withdraw()
         return this.#askAboutFailure(failed)
@@ -200,9 +202,12 @@ export class Forward implements Direction {
     const failure: Failure = { ...notAnswered(approval), step: context.path, summary }
     const failed = { step, context, failure }
     const ask = () => {
-      const waiting = this.#approvalQuestion(failed, approval)
-      this.#run.outline.mark(context.path, { status: 'asking', note: '' })
-      return askForDecision(this.#run, waiting, this.phase)
+      const build = () => {
+        const waiting = this.#approvalQuestion(failed, approval)
+        this.#run.outline.mark(context.path, { status: 'asking', note: '' })
+        return waiting
+      }
+      return askForDecision(this.#run, build, this.phase)
     }
     const endsRun = ({ kind }: Decision) => kind === 'rollback' || kind === 'abort'
     const askOnce = async (question: SharedQuestion): Promise<Decision> => {
@@ -321,9 +326,9 @@ export class Forward implements Direction {
 
   /** Asks how to handle a failure. `note` explains why a rollback was withdrawn. */
   async #askAboutFailure(failed: FailedStep, note?: string): Promise<'retry' | 'continue'> {
-    const waiting = this.#failureQuestion(failed, note)
     this.#run.outline.mark(failed.context.path, { status: 'waiting', note: failed.failure.message })
-    return this.#carryOut(await askForDecision(this.#run, waiting, this.phase), failed)
+    const build = () => this.#failureQuestion(failed, note)
+    return this.#carryOut(await askForDecision(this.#run, build, this.phase), failed)
   }
 
   async #carryOut(decision: Decision, failed: FailedStep): Promise<'retry' | 'continue'> {
@@ -367,7 +372,8 @@ export class Forward implements Direction {
     }
     const anew = call === undefined ? undefined : this.#run.outline.summary(call)
     const kinds = ['retry', 'skip', 'rollback', 'abort'] as const
-    return { ...this.#question(failed, kinds, withheld), ...defined({ anew, note }) }
+    const rollbackFailed = note === undefined ? undefined : (true as const)
+    return { ...this.#question(failed, kinds, withheld), ...defined({ anew, note, rollbackFailed }) }
   }
 
   #approvalQuestion(failed: FailedStep, approval: Approval, isEarly = false): Waiting {
@@ -387,8 +393,19 @@ export class Forward implements Direction {
   }
 
   #question(failed: FailedStep, kinds: readonly DecisionKind[], withheld: Waiting['withheld']): Waiting {
-    const entries = withheld.rollback === undefined ? this.#undoEntries(failed) : []
+    const all = withheld.rollback === undefined ? this.#undoEntries(failed) : []
+    const reasons = all.map((entry) => whyLeftInPlace(this.#run, entry))
+    const entries = all.filter((_, at) => reasons[at] === undefined)
+    const left = all.flatMap(({ context }, at) => (reasons[at] === undefined ? [] : context.path))
+    const undoes = namesToUndo(entries.slice(0, 100))
     return {
+      ...(undoes.length > 0 && { undoes }),
+      ...(left.length > 0 && {
+        leftInPlace: `It will not undo ${listed(
+          this.#namesOf(left).map((name) => `"${name}"`),
+          5,
+        )}, because ${reasons.find(Boolean)}.`,
+      }),
       ask: this.#run.memory.nextAsk(),
       failure: failed.failure,
       offers: kinds.filter((kind) => withheld[kind] === undefined),
@@ -404,12 +421,15 @@ export class Forward implements Direction {
     const mayHavePassed = this.#run.memory.tried(context.path) === 'unknown'
     if (step.noReturn && isEffect(this.#run.program, step) && mayHavePassed)
       return `the step may have taken effect, and it cannot be rolled back: ${noReturnReason(step, context)}`
-    if (this.#undoEntries(failed).length > 0) return undefined
-    return this.#runStack.barrier ?? nothingToUndo
+    const reasons = this.#undoEntries(failed).map((entry) => whyLeftInPlace(this.#run, entry))
+    if (reasons.includes(undefined)) return undefined
+    return reasons[0] ?? this.#runStack.barrier ?? nothingToUndo
   }
 
   /** True if no rollback is needed because neither this step nor an earlier one left anything to undo. */
-  #isAsBefore({ context }: FailedStep): boolean {
+  #isAsBefore(failed: FailedStep): boolean {
+    const { context } = failed
+    if (this.#undoEntries(failed).length > 0) return false
     if (this.#runStack.barrier !== undefined || this.#run.memory.tried(context.path) !== undefined)
       return false
     return context.calls.length === 0 || !this.#mayHaveChanged
@@ -443,7 +463,7 @@ export class Forward implements Direction {
       memory.withdrawRollback()
       return error.message
     }
-    const { barrier } = this.#runStack
+    const barrier = this.#backward.leftBecause ?? this.#runStack.barrier
     throw new EndOfRun({
       kind: 'rolledBack',
       failure: failed.failure,

@@ -4,6 +4,7 @@ import type {
   Decision,
   Failure,
   OverrideUsed,
+  Remedy,
   RollbackState,
   RunState,
   StepResult,
@@ -34,6 +35,7 @@ export class Memory {
   readonly #failuresIn = new Map<string, string[]>()
   /** The position of each result in the order of completion. */
   readonly #positions = new Map<string, number>()
+  readonly #before = new WeakMap<object, ReadonlySet<string>>()
   /** Paths of the steps that have started and have an `always`. */
   readonly begun: Set<string>
   rollback: Omit<RollbackState, 'undone'> | undefined
@@ -46,6 +48,7 @@ export class Memory {
   accepted: readonly string[]
   preflight: RunState['preflight']
   watch: RunState['watch']
+  readonly jobs: RunState['jobs']
 
   constructor(state: RunState) {
     this.#results = new Map(Object.entries(state.results))
@@ -60,6 +63,7 @@ export class Memory {
     this.accepted = state.accepted ?? []
     this.preflight = state.preflight
     this.watch = state.watch
+    this.jobs = state.jobs
     this.#index()
   }
 
@@ -76,6 +80,7 @@ export class Memory {
       ...(this.accepted.length === 0 ? {} : { accepted: this.accepted }),
       ...(this.preflight !== undefined && { preflight: this.preflight }),
       ...(this.watch && { watch: this.watch }),
+      ...(this.jobs && { jobs: this.jobs }),
     }
     if (!this.rollback) return forward
     return { ...forward, rollback: { ...this.rollback, undone: Object.fromEntries(this.#undone) } }
@@ -145,6 +150,21 @@ export class Memory {
     const failed = this.rollback ? [this.rollback.failure.step] : []
     const paths = [...this.#results.keys(), ...this.#tried.keys(), ...this.#failuresIn.keys(), ...failed]
     return new Set(paths.flatMap(pathsAround))
+  }
+
+  /** True if the step at `path`, or a nested one, had an effect before a remedy ended, and was not repeated since. */
+  predates(path: string, remedy: Pick<Remedy, 'endedMs' | 'tried'>): boolean {
+    const before =
+      this.#before.get(remedy) ??
+      new Set(
+        [...this.#results]
+          .flatMap(([known, { status, endedMs }]) =>
+            status !== 'notNeeded' && endedMs < remedy.endedMs ? known : [],
+          )
+          .flatMap(pathsAround),
+      )
+    this.#before.set(remedy, before)
+    return before.has(path) || remedy.tried.some((tried) => isWithin(tried, path) && this.#tried.has(tried))
   }
 
   /** The failures of `always` steps. They never prompt for a decision. */

@@ -11,6 +11,7 @@ import type {
   UsesStep,
   WaitStep,
 } from '../../dsl/program/program.ts'
+import { refuseAfterRemedy } from './after-remedy.ts'
 import { approvalOf } from './approval.ts'
 import { problemsText, renderText } from './summary.ts'
 import { orStepFailure, refused, StepFailure } from './failure.ts'
@@ -21,7 +22,7 @@ import type { ActionCall, Approval, GateCall } from '../contract/ports.ts'
 import { type Direction, isEffect, type Run, type StepWithBody } from './run.ts'
 import { reachable, waitMsOf } from './wait.ts'
 import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
-import { defined, type Json, mapValues, type Values } from '../../dsl/util/json.ts'
+import { defined, type Json, mapValues, own, type Values } from '../../dsl/util/json.ts'
 import { auditOutageCode } from '../../dsl/util/outage.ts'
 
 export type LeafStep = Exclude<Step, StepWithBody | NotifyStep>
@@ -44,6 +45,7 @@ export class Performer {
         const retry = step.retry ?? this.#action(step.uses).retry
         const call = this.#callOf(step, step.uses, context, summary)
         const run = this.#run
+        if (isEffect(run.program, step)) refuseAfterRemedy(run, call)
         const act = () => this.#call(step, context, call, retry)
         const output =
           run.watch && isEffect(run.program, step)
@@ -123,6 +125,7 @@ export class Performer {
       action,
       summary,
       step: context.path,
+      ...defined({ job: own(this.#run.memory.jobs ?? {}, context.path) }),
       with: orStepFailure(() => rendered(step.with, context)),
       timeoutMs:
         (step.kind === 'uses' ? timeoutOf(step, context) : undefined) ??

@@ -1,7 +1,9 @@
+import { remedyNote, withoutOnward } from './after-remedy.ts'
 import { escaped } from './escaped.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import type { Memory } from './memory.ts'
-import type { Json } from '../../dsl/util/json.ts'
+import { defined, type Json } from '../../dsl/util/json.ts'
+import { reloadQuestion } from './reload.ts'
 import type { BranchTurns } from './branch-turns.ts'
 import type { Outline } from './outline.ts'
 import type { StepAt, StepContext } from './step-context.ts'
@@ -12,6 +14,7 @@ import type {
   Failure,
   OverrideRequest,
   Ports,
+  Reload,
   RunPhase,
   StepResult,
   Waiting,
@@ -114,24 +117,48 @@ export interface CallAt extends StepAt {
   readonly call: ActionCall
 }
 
-/** Displays a question and waits until one of the offered decisions is made. */
-export async function askForDecision(
-  { ports, report, early }: Run,
-  asked: Waiting,
-  phase: RunPhase,
-): Promise<Decision> {
+/**
+ * Displays a question and waits until one of the offered decisions is made. `build` is called again whenever the
+ * question is out of date.
+ */
+export async function askForDecision(run: Run, build: () => Waiting, phase: RunPhase): Promise<Decision> {
+  const { ports, memory, report, early } = run
+  const asked = build()
   if (early?.isOpen) await early.withdraw()
   const checking = ports.checkCommands?.((asked.approval ?? asked.failure).message)
-  const waiting = checking ? withCaveat(asked, await checking) : asked
-  for (;;) {
-    report('waiting', waiting)
-    try {
-      const decision = await ports.decide(waiting)
-      if (waiting.offers.includes(decision.kind)) return decision
-    } finally {
-      report(phase)
+  let waiting = checking ? withCaveat(asked, await checking) : asked
+  try {
+    for (;;) {
+      if (ports.reload && !waiting.approval) waiting = { ...waiting, canReload: true }
+      waiting = withoutOnward(run, waiting)
+      report('waiting', waiting)
+      const decision = await ports.decide(waiting, memory.state)
+      if (decision && !decision.reload && waiting.offers.includes(decision.kind)) return decision
+      const ofEdit = decision?.reload && (await offerReload(run, waiting, decision, decision.reload))
+      const remedy = ports.remedies?.().at(-1)
+      const note = ofEdit ?? (remedy && remedyNote(remedy))
+      waiting = { ...build(), ...defined({ note }) }
     }
+  } finally {
+    report(phase)
   }
+}
+
+/** Asks whether to go on with a corrected runbook, and does so. Otherwise, returns what became of the edit. */
+async function offerReload(
+  { ports, memory, report }: Run,
+  failed: Waiting,
+  retry: Decision,
+  reload: Reload,
+): Promise<string | undefined> {
+  const question = reloadQuestion(failed, retry, reload, { ask: memory.nextAsk(), sinceMs: ports.now() })
+  report('waiting', question)
+  const answer = await ports.decide(question, memory.state)
+  if (answer === undefined) return undefined
+  if (answer.kind === 'reject')
+    return `${answer.by} rejected the corrected runbook${afterColon(answer.reason)}`
+  report(failed.rollingBack ? 'rollingBack' : 'running')
+  return `The run keeps its runbook. ${await ports.reload?.(reload, retry.by, memory.state)}`
 }
 
 /** Adds the result of `Ports.checkCommands` to a question or a failure. */

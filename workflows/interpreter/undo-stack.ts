@@ -2,8 +2,7 @@ import type { Step } from '../../dsl/program/program.ts'
 import { isWithin, type StepAt, type StepContext } from './step-context.ts'
 
 /** The undo steps of one step, with the context they run in. */
-export interface UndoEntry {
-  readonly context: StepContext
+export interface UndoEntry extends StepAt {
   readonly steps: readonly Step[]
 }
 
@@ -157,5 +156,5 @@ function merged<Item>(
 /** Copies the scope so that undo steps see the values from when their step finished. */
 function undoEntry({ step, context }: HalfDone): readonly UndoEntry[] {
   if (!step.undo) return []
-  return [{ steps: step.undo, context: { ...context, scope: context.scope.copy() } }]
+  return [{ step, steps: step.undo, context: { ...context, scope: context.scope.copy() } }]
 }

@@ -153,7 +153,9 @@ async function planned(
     steps: made.steps.map((step) => ({ ...step, ...expected(step, durations) })),
     ...defined({
       cluster,
-      lockedBy: [own, marks?.holder].find((one) => one && !one.isBrief) ?? undefined,
+      lockedBy:
+        [own, marks?.holder].find((one) => one && !one.isBrief && !(loaded.isBackup && one.idle)) ??
+        undefined,
       fingerprint: sight?.fingerprint,
     }),
   }
@@ -191,9 +193,9 @@ async function holderOf(
 ): Promise<LockHolder | null> {
   const { name, hosts, clusters = [] } = lock ?? {}
   if (hosts !== undefined) return (await readHostLocks({ key, hosts, clusters })).holder ?? null
-  if (name !== undefined) return activities['quorate.holder']({ name, untilFree: false })
+  if (name !== undefined) return activities['quorate.holder']({ name, untilFree: false, idle: true })
   if (cluster === undefined || program.effect === 'read') return null
-  return activities['quorate.holder']({ cluster, untilFree: false })
+  return activities['quorate.holder']({ cluster, untilFree: false, idle: true })
 }
 
 /** Returns undefined if the cluster cannot be read. Planning continues, and the plan's steps report the reason. */

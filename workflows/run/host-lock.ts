@@ -29,8 +29,10 @@ export const { 'quorate.hostLocks': readHostLocks } = proxyActivities<Activities
 /** Locks the hosts and the clusters that they belong to. Throws `TakenError` if another run holds one of them. */
 export async function acquireHosts(lock: RunLock, memo: LockMemo): Promise<readonly Lock[]> {
   const { hosts = [], clusters = [] } = lock
+  const { lentBy, ...own } = memo
+  const asking = { key: memo.key, ...(lentBy && { partner: lentBy.key }), hosts }
   for (let attempt = 1; ; attempt++) {
-    const { holder, free } = await readHostLocks({ key: memo.key, hosts, clusters })
+    const { holder, free } = await readHostLocks({ ...asking, clusters })
     if (holder && (holder.running || attempt >= maxLockAttempts)) throw new TakenError(holder)
     if (!holder && free === undefined)
       throw failure(
@@ -38,18 +40,18 @@ export async function acquireHosts(lock: RunLock, memo: LockMemo): Promise<reado
         `${hostLockSlots} runs already hold host locks, which is the maximum. Nothing was changed. Try again when one has finished.`,
       )
     const place =
-      holder || free === undefined ? undefined : await tryLock({ place: free }, { ...memo, ...lock })
-    if (place && (await isAlone(hosts, memo.key))) return withClusters(place, clusters, memo)
+      holder || free === undefined ? undefined : await tryLock({ place: free }, { ...own, ...lock })
+    if (place && (await isAlone(asking))) return withClusters(place, clusters, memo)
     if (place) await releaseAll([place])
     await sleep(100 + Math.floor(Math.random() * 400))
   }
 }
 
 /** If conflicting runs take slots at the same time, the one with the lowest key waits for the others to back off. */
-async function isAlone(hosts: readonly string[], key: string): Promise<boolean> {
+async function isAlone(asking: Omit<HostLocksRequest, 'clusters'>): Promise<boolean> {
   for (let attempt = 1; attempt <= 5; attempt++) {
-    const { holder } = await readHostLocks({ key, hosts, clusters: [] })
-    if (!holder || holder.key < key) return !holder
+    const { holder } = await readHostLocks({ ...asking, clusters: [] })
+    if (!holder || holder.key < asking.key) return !holder
     await sleep('200ms')
   }
   return false

@@ -58,37 +58,53 @@ export async function quorateLock(lock: string | LockAddress): Promise<void> {
   })
 }
 
-const readHolder = (address: LockAddress): Promise<LockHolder | null> =>
-  askHolder({ ...address, untilFree: false })
+const readHolder = (address: LockAddress, more?: Pick<HolderRequest, 'idle'>): Promise<LockHolder | null> =>
+  askHolder({ ...address, untilFree: false, ...more })
 
-/** Throws `TakenError` if another run holds the lock. */
-export async function acquireLock(address: LockAddress, memo: LockMemo): Promise<Lock> {
+/** The locks that this run has taken from a lender. They go back to that run instead of being released. */
+const borrowed = new WeakSet<Lock>()
+
+/** Throws `TakenError` if another run holds the lock, unless that is the run in `lentBy`. */
+export async function acquireLock(address: LockAddress, { lentBy, ...memo }: LockMemo): Promise<Lock> {
   for (let attempt = 1; ; attempt++) {
     const lock = await tryLock(address, memo)
     if (lock) return lock
-    const holder = await readHolder(address)
+    const holder = await readHolder(address, { idle: true })
+    if (lentBy && holder?.key === lentBy.key) return replaceLock(address, { ...memo, lentBy })
     if (holder && (holder.running || attempt >= maxLockAttempts)) throw new TakenError(holder)
     await sleep(holder ? '500ms' : '50ms')
   }
 }
 
-/** Takes over the previous execution's lock after the run continues as new. */
-export async function takeOverLock(address: LockAddress, memo: LockMemo): Promise<Lock> {
+/** Takes over the previous execution's lock after the run continues as new, or takes it back from a remedy. */
+export async function takeOverLock(
+  address: LockAddress,
+  { lentBy: _lentBy, ...memo }: LockMemo,
+): Promise<Lock> {
   const holder = await readHolder(address)
   if (!holder) return acquireLock(address, memo)
-  if (holder.key !== memo.key) throw new TakenError(holder)
+  const { key, lentBy } = holder
+  if (key !== memo.key && lentBy?.key !== memo.key) throw new TakenError(holder)
+  return replaceLock(address, { ...memo, ...(key === memo.key && lentBy && { lentBy }) })
+}
+
+async function replaceLock(address: LockAddress, memo: LockMemo): Promise<Lock> {
   const lock = await tryLock(address, memo, WorkflowIdReusePolicy.TERMINATE_IF_RUNNING)
+  if (lock && memo.lentBy) borrowed.add(lock)
   return lock ?? acquireLock(address, memo)
 }
 
-/** Waits until the holder releases its lock. Another run may acquire it first. */
-export async function untilFree({ cluster, name, place = 0 }: LockHolder): Promise<void> {
+/** Waits until the holder releases its lock, or with `idle` until it only waits. Another run may acquire it first. */
+export async function untilFree(
+  { cluster, name, place = 0 }: LockHolder,
+  more?: Pick<HolderRequest, 'idle'>,
+): Promise<void> {
   const address = cluster !== undefined ? { cluster } : name !== undefined ? { name } : { place }
-  await awaitClosed({ ...address, untilFree: true })
+  await awaitClosed({ ...address, untilFree: true, ...more })
 }
 
 export async function releaseAll(locks: readonly Lock[]): Promise<void> {
-  await Promise.all(locks.map(release))
+  await Promise.all(locks.filter((lock) => !borrowed.has(lock)).map(release))
 }
 
 async function release(lock: Lock): Promise<void> {

@@ -53,7 +53,10 @@ export function askedEntry(waiting: Waiting): NewEntry {
     step: failure.step,
     summary: failure.summary,
     what: approval ? askedFor(approval) : failure.kind,
-    message: shortened(approval?.message ?? failure.message, longestMessage),
+    message: shortened(
+      [approval?.message ?? failure.message, ...(approval?.edit?.difference ?? [])].join('\n'),
+      longestMessage,
+    ),
     ...(approval?.brief !== undefined && { brief: leadText(waiting) }),
     ...defined({ by: approval?.by, people: approval?.people, notRequester: approval?.notRequester }),
     ...(approval?.expiresMs !== undefined && { expires: new Date(approval.expiresMs).toISOString() }),
@@ -65,7 +68,8 @@ export function askedEntry(waiting: Waiting): NewEntry {
 
 const longestMessage = 4000
 
-function askedFor({ manual, answer, overrides, request }: Approval) {
+function askedFor({ manual, answer, overrides, request, edit }: Approval) {
+  if (edit) return 'reload'
   if (request) return 'request'
   if (overrides !== undefined) return 'override'
   if (answer !== undefined) return 'value'

@@ -80,16 +80,8 @@ export class RunMembers {
     const sinceMs = Date.now()
     const end = change && this.#tracker?.begin({ change, with: call.with }, sinceMs)
     this.#publish()
-    const saw = (sight: ClusterStatus | undefined): void => {
-      this.sight = sight ?? this.sight
-      if (sight && (call.with['cluster'] ?? identity.cluster) === identity.cluster)
-        this.#tracker?.saw(sight.members, sinceMs)
-      const isBack = ({ member, host, changedMs }: DownMember) =>
-        changedMs <= sinceMs &&
-        sight?.members.some((one) => one.healthy && one.name === member && one.host === host)
-      this.#stopped = this.#stopped.filter((one) => !isBack(one))
-      this.#publish()
-    }
+    const saw = (sight: ClusterStatus | undefined): void =>
+      this.saw(sight, sinceMs, (call.with['cluster'] ?? identity.cluster) === identity.cluster)
     return {
       done: (output: Json): void => {
         end?.('done', Date.now())
@@ -102,6 +94,17 @@ export class RunMembers {
         saw(sight)
       },
     }
+  }
+
+  /** Notes an observation that began at `sinceMs`. */
+  saw(sight: ClusterStatus | undefined, sinceMs: number, isOwnCluster = true): void {
+    this.sight = sight ?? this.sight
+    if (sight && isOwnCluster) this.#tracker?.saw(sight.members, sinceMs)
+    const isBack = ({ member, host, changedMs }: DownMember) =>
+      changedMs <= sinceMs &&
+      sight?.members.some((one) => one.healthy && one.name === member && one.host === host)
+    this.#stopped = this.#stopped.filter((one) => !isBack(one))
+    this.#publish()
   }
 
   /** Includes the members that a child run has taken out of service, until that run ends. Returns `end`. */

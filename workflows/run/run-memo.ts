@@ -12,12 +12,13 @@ import { type FieldRule, textField } from '../decisions/update-argument.ts'
 export function memoOf(): RunMemo {
   const memo: Partial<Record<keyof RunMemo, unknown>> = workflowInfo().memo ?? {}
   const { by, reason, via, wait, probe, watch, plan, override, fleet, hash, thread, consent, proof } = memo
-  const { continueAfterEvents, fullAfterEvents } = memo
+  const { under, continueAfterEvents, fullAfterEvents } = memo
   return {
     ...(typeof by === 'string' && by !== '' ? { by } : {}),
     ...(typeof reason === 'string' ? { reason } : {}),
     ...(via === 'assistant' ? { via } : {}),
     ...(typeof wait === 'boolean' ? { wait } : {}),
+    ...(typeof under === 'string' ? { under } : {}),
     ...(typeof probe === 'boolean' ? { probe } : {}),
     ...(typeof watch === 'boolean' ? { watch } : {}),
     ...(isPlanPin(plan) ? { plan } : {}),
@@ -101,6 +102,7 @@ const kinds = new Map<string, FieldRule>([
   ['by', textField(200)],
   ['reason', textField(1000)],
   ['wait', flag],
+  ['under', textField(1000)],
   ['probe', flag],
   ['plan', textField(1000)],
   [

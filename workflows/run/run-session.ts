@@ -12,7 +12,10 @@ import type { EvidenceEntry, NewEntry } from '../contract/evidence-entry.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import type {
   Approval,
+  Borrower,
   Decision,
+  Reload,
+  Remedy,
   RunIdentity,
   RunPhase,
   RunState,
@@ -32,6 +35,7 @@ import { checklist } from './checklist.ts'
 import { approveByConsent } from './consent.ts'
 import { PhasePublisher } from './phase-publisher.ts'
 import { askedEntry, withTerms } from './questions.ts'
+import { compareWithRunbook } from './reload-activities.ts'
 import { memoOf } from './run-memo.ts'
 import { RunScopes } from './run-scopes.ts'
 import { untilAllWait } from './turns.ts'
@@ -68,6 +72,13 @@ export class RunSession implements Decidable {
   /** The failure reason for each channel that missed a notification. */
   readonly untold = new Map<string, string>()
   cancelRequested = false
+  /** The names of the inputs that the requester gave. */
+  givenInputs: readonly string[] = []
+  /** The remedy that holds this run's lock. */
+  lentTo: Borrower | undefined
+  remedies: readonly Remedy[] = []
+  /** The numbers of the steps and checks in progress, and of the long `wait` steps among them. */
+  readonly inProgress = { all: 0, sleeping: 0 }
   state = (): RunState => nothingYet
   /** Returns all steps of the view, without collapsing loops. */
   allSteps = (): readonly StepView[] => []
@@ -88,9 +99,13 @@ export class RunSession implements Decidable {
     this.#refresh()
   }
 
+  amend(fields: Pick<LoadedRun, 'beside' | 'under'>): void {
+    this.loaded &&= { ...this.loaded, ...fields }
+  }
+
   get identity(): RunIdentity {
     const { workflowId: id, firstExecutionRunId: key, workflowType: runbook } = this.#info
-    const cluster = defined({ cluster: this.#cluster })
+    const cluster = defined({ cluster: this.#cluster, beside: this.loaded?.beside })
     return { id, key, runbook, hash: this.hash, ...cluster, ...identityOfLock(this.loaded?.lock) }
   }
 
@@ -98,6 +113,19 @@ export class RunSession implements Decidable {
     if (this.#queuedBehind) return 'queued'
     if (this.#stopped && !this.#view.waiting) return 'paused'
     return this.#view.phase
+  }
+
+  get idle(): RunStatus['idle'] {
+    const { all, sleeping } = this.inProgress
+    if (all > 0) return all === sleeping ? 'sleeping' : undefined
+    return this.waiting || this.phase === 'paused' ? 'waiting' : undefined
+  }
+
+  /** Notes that a remedy holds the lock, or what it has left behind. */
+  lend(borrower: Borrower | undefined, ended?: Remedy): void {
+    this.lentTo = borrower
+    if (ended) this.remedies = [...this.remedies, ended]
+    this.#refresh()
   }
 
   get waiting(): Waiting | undefined {
@@ -108,7 +136,16 @@ export class RunSession implements Decidable {
     const { waiting } = this.#view
     return (
       waiting &&
-      withTerms({ ...waiting, ...this.#requestFor(waiting), ...this.#asksAgain(waiting) }, this.#given, this)
+      withTerms(
+        {
+          ...waiting,
+          ...defined({ lentTo: this.lentTo }),
+          ...this.#requestFor(waiting),
+          ...this.#asksAgain(waiting),
+        },
+        this.#given,
+        this,
+      )
     )
   }
 
@@ -132,18 +169,29 @@ export class RunSession implements Decidable {
     return this.loaded?.policy
   }
 
-  /** The user who started the run. */
+  /** The user who started the run or, while it asks about a corrected runbook, who has reloaded that. */
   get requester(): string {
-    return this.loaded?.by ?? ''
+    return this.#view.waiting?.approval?.edit?.by ?? this.startedBy.by
   }
 
   /** The requester, and the signer who vouches for that name. */
   get startedBy(): NamedUser {
-    return { by: this.requester, ...defined({ signer: this.loaded?.signer }) }
+    return { by: this.loaded?.by ?? '', ...defined({ signer: this.loaded?.signer }) }
   }
 
   get hash(): string {
     return this.loaded?.hash ?? ''
+  }
+
+  compareWithRunbook(loaded: LoadedRun, { rollingBack, rollbackFailed }: Waiting): Promise<Reload | string> {
+    return compareWithRunbook({
+      run: this.identity,
+      loaded,
+      state: this.state(),
+      startedAt: new Date(this.startedMs).toISOString(),
+      given: this.givenInputs,
+      mayEditUndo: rollingBack || rollbackFailed === true,
+    })
   }
 
   note(content: NewEntry): void {
@@ -161,9 +209,9 @@ export class RunSession implements Decidable {
     return this.loaded?.evidence !== true || this.journal.unwritten.length === 0
   }
 
-  /** True if all audit log entries are written and all notifications are sent, so this execution can finish. */
+  /** True if all audit log entries are written, all notifications are sent and no lock is lent, so this execution can finish. */
   get settled(): boolean {
-    return this.written && this.announcing === 0
+    return this.written && this.announcing === 0 && this.lentTo === undefined
   }
 
   get hasEnded(): boolean {
@@ -294,11 +342,16 @@ export class RunSession implements Decidable {
       run: this.identity,
       title: this.title,
       ...this.startedBy,
-      ...defined({ reach: this.loaded?.reach, target: this.loaded?.target }),
+      ...defined({
+        reach: this.loaded?.reach,
+        target: this.loaded?.target,
+        reloadedAt: this.loaded?.reloadedAt,
+      }),
       startedMs: this.startedMs,
       inputs: this.loaded?.inputs ?? {},
       view: this.#viewNow,
       ...defined({ plan: plan?.sha256, paused: this.#pause, queuedBehind: this.#queuedBehind }),
+      ...defined({ idle: this.idle, lentTo: this.lentTo }),
       cancelRequested: this.cancelRequested,
       ...(this.untold.size > 0 && {
         untold: [...this.untold].map(([channel, reason]) => ({ channel, reason })),

@@ -8,7 +8,7 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow'
-import { defined, type Json } from '../../dsl/util/json.ts'
+import { defined, type Json, mapIn } from '../../dsl/util/json.ts'
 import type { Availability } from '../../views/availability.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
@@ -23,11 +23,12 @@ import { canBeHandedOver } from './history.ts'
 import { initialValues } from '../interpreter/initial-values.ts'
 import { interpret } from '../interpreter/interpreter.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
+import { phaseWords } from '../decisions/offers.ts'
 import { keepEvidence } from './keep-evidence.ts'
 import { leaseTargetsOf } from './marks.ts'
 import { fewNames } from '../interpreter/loop-limits.ts'
 import { nothingYet } from '../interpreter/memory.ts'
-import type { OverrideRequest, RunState, StepStatus } from '../contract/ports.ts'
+import type { OverrideRequest, Remedy, RunState, StepStatus } from '../contract/ports.ts'
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
 import { holdLock, type Release } from './run-lock.ts'
 import { overridesText } from '../interpreter/override.ts'
@@ -53,6 +54,7 @@ export interface Carried {
   /** The availability so far, if it is measured. */
   readonly measured?: Availability
   readonly down?: readonly DownMember[]
+  readonly remedies?: readonly Remedy[]
 }
 
 type LoadActivities = { readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun> }
@@ -92,6 +94,8 @@ async function run(
   const first = before ?? (await firstCarried(session, given))
   session.load(first.loaded, first.cluster)
   session.members.restore(first.down)
+  session.remedies = first.remedies ?? []
+  session.givenInputs = Object.keys(mapIn(given.inputs))
   void keepEvidence(session)
   const { announces, plan, recovers, lock, refusal } = first.loaded
   if (lock !== undefined) upsertMemo({ lock: lockLabel(lock) })
@@ -101,14 +105,15 @@ async function run(
     openChatRefusals(session)
   }
   if (refusal !== undefined) throw ending(session, refusedAtStart(refusal))
-  const carried = first.loaded.isRequest ? await confirmed(session, first) : first
-  const release = await locksOf(session, carried, before !== undefined)
+  const admitted = first.loaded.isRequest ? await confirmed(session, first) : first
+  const release = await locksOf(session, admitted, before !== undefined)
+  const carried = { ...admitted, loaded: session.loaded ?? admitted.loaded }
   if (before === undefined) await asPlanned(session, release)
   const monitor = startMonitor(session, carried.loaded, carried.measured)
   const end = await interpreted(session, carried, override, handOverOf(session, carried, input, monitor))
   const measured = monitor && (await monitor.end())
   if (measured) session.measured({ availability: withSteps(measured, session.allSteps()) })
-  await release()
+  await release(phaseWords(end.kind))
   if (recovers) await noteRecovery(session)
   await condition(() => allHandlersFinished() && session.settled)
   return result(session, carried, end)
@@ -192,7 +197,7 @@ async function asPlanned(session: RunSession, release: Release): Promise<void> {
   try {
     await requireSameCluster(session.identity)
   } catch (error) {
-    await release()
+    await release('refused')
     throw error
   }
 }
@@ -213,24 +218,26 @@ function handOverOf(
   input: Json | undefined,
   monitor: Monitor | undefined,
 ): HandOver {
-  const handedOver = (state: RunState, measured?: Availability) =>
+  const handedOver = (state: RunState, loaded = carried.loaded, measured?: Availability) =>
     packed({
       ...carried,
+      loaded,
       state,
       ...(measured && { measured }),
       ...((carried.down ?? session.members.declared.length > 0) && { down: session.members.declared }),
+      ...(session.remedies.length > 0 && { remedies: session.remedies }),
       journal: session.journal.carried(),
     })
   const continued = makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })
   return {
-    canContinueAsNew: (state) => canBeHandedOver(input, handedOver(state)),
+    canContinueAsNew: (state, loaded) => canBeHandedOver(input, handedOver(state, loaded)),
     // Returns if an update or cancellation arrives while the probe stops, because the new execution would not see it.
-    async continueAsNew(state) {
-      if (!monitor) return continued(input, handedOver(state))
+    async continueAsNew(state, loaded) {
+      if (!monitor) return continued(input, handedOver(state, loaded))
       const measured = await monitor.end()
       const asked = session.paused || session.cancelRequested || !allHandlersFinished() || !session.settled
       if (asked) return monitor.again(measured)
-      await continued(input, handedOver(state, measured))
+      await continued(input, handedOver(state, loaded, measured))
     },
   }
 }

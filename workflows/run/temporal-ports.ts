@@ -21,6 +21,8 @@ import type {
   Decision,
   Notice,
   Ports,
+  Reload,
+  Remedy,
   RunIdentity,
   RunState,
   RunView,
@@ -33,6 +35,7 @@ import { runObservation } from './observe-activity.ts'
 import { pacer } from './pace.ts'
 import { policyPorts } from './policy-ports.ts'
 import { runCommandCheck, runPreflight } from './preflight-activity.ts'
+import { recordReload } from './reload-activities.ts'
 import type { RunSession } from './run-session.ts'
 import { Turns } from './turns.ts'
 import type { Values } from '../../dsl/util/json.ts'
@@ -43,9 +46,9 @@ import { hasChange } from '../contract/old-histories.ts'
 /** Passes a run's state to its next execution. */
 export interface HandOver {
   /** True if the state is small enough for a new execution. */
-  readonly canContinueAsNew: (state: RunState) => boolean
+  readonly canContinueAsNew: (state: RunState, loaded?: LoadedRun) => boolean
   /** Continues the run as new. Normally throws, and returns only if this execution has something to handle first. */
-  readonly continueAsNew: (state: RunState) => Promise<void>
+  readonly continueAsNew: (state: RunState, loaded?: LoadedRun) => Promise<void>
 }
 
 /** The ports for a run inside a Temporal workflow. */
@@ -64,7 +67,6 @@ export class TemporalPorts implements Ports {
    * continues as new.
    */
   #calls = 0
-  #running = 0
   /**
    * True if the state is too large for a new execution. The run then stays in the current execution until the history
    * is full.
@@ -127,13 +129,22 @@ export class TemporalPorts implements Ports {
   }
 
   async #counted<Value>(work: () => Promise<Value>): Promise<Value> {
+    const session = this.#session
     this.#calls++
-    this.#running++
+    session.inProgress.all++
     try {
-      return await this.#inTurn(work)
+      return await this.#inTurn(session.lentTo ? () => this.#untilReturned().then(work) : work)
     } finally {
-      this.#running--
+      session.inProgress.all--
     }
+  }
+
+  #untilReturned(): Promise<void> {
+    return condition(() => this.#session.lentTo === undefined)
+  }
+
+  remedies(): readonly Remedy[] {
+    return this.#session.remedies
   }
 
   async #call(call: ActionCall): Promise<Json> {
@@ -175,7 +186,13 @@ export class TemporalPorts implements Ports {
 
   async sleep(ms: number, summary: string, ignoresCancel = false): Promise<void> {
     const timer = (): Promise<void> => sleep(Math.max(1, Math.round(ms)), { summary })
-    await this.#counted(() => (ignoresCancel ? timer() : interruptible(this.#session, timer)))
+    const long = ms >= longWaitMs ? 1 : 0
+    this.#session.inProgress.sleeping += long
+    try {
+      await this.#counted(() => (ignoresCancel ? timer() : interruptible(this.#session, timer)))
+    } finally {
+      this.#session.inProgress.sleeping -= long
+    }
   }
 
   /** Runs as an activity because time zone rules ship with Node, and a replay may use a different Node version. */
@@ -193,20 +210,42 @@ export class TemporalPorts implements Ports {
     return Date.now()
   }
 
-  decide(waiting: Waiting): Promise<Decision> {
+  decide(waiting: Waiting, state: () => RunState): Promise<Decision | undefined> {
+    this.#session.state = state
     return this.#inTurn(() => this.#decide(waiting))
   }
 
-  async #decide({ approval, failure }: Waiting): Promise<Decision> {
+  reload(reload: Reload, by: string, state: () => RunState): Promise<string> {
+    return this.#inTurn(() => this.#reload(reload, by, { ...state(), ...reload.state }))
+  }
+
+  async #reload({ loaded, difference }: Reload, by: string, state: RunState): Promise<string> {
     const session = this.#session
-    const over = (): boolean => session.decided || session.cancelRequested
+    if (!this.#handOver.canContinueAsNew(state, loaded))
+      return 'Its results exceed the 2 MiB that Temporal can hand over.'
+    const why = await recordReload({ run: session.identity, ask: state.asks ?? 0, by, loaded, difference })
+    if (why !== undefined) return why
+    for (;;) {
+      await this.#whilePaused()
+      await condition(() => allHandlersFinished() && session.settled)
+      if (session.cancelRequested) throw new RunCancelled()
+      if (!session.paused) await this.#handOver.continueAsNew(state, loaded)
+    }
+  }
+
+  async #decide({ approval, failure }: Waiting): Promise<Decision | undefined> {
+    const session = this.#session
+    const { remedies } = session
+    const over = (): boolean => session.decided || session.cancelRequested || session.remedies !== remedies
     if (approval?.expiresMs === undefined) await condition(over)
     else {
       const leftMs = Math.max(1, Math.round(approval.expiresMs - Date.now()))
       await condition(over, leftMs, { summary: shortened(`${failure.summary}: expires`, 200) })
     }
+    if (session.lentTo) await this.#untilReturned()
     const decision = session.takeDecision()
     if (decision) return decision
+    if (session.remedies !== remedies && !session.cancelRequested) return undefined
     if (session.cancelRequested || !approval) throw new RunCancelled()
     throw session.expired(approval)
   }
@@ -214,7 +253,11 @@ export class TemporalPorts implements Ports {
   decideEarly(isWithdrawn: () => boolean): Promise<Decision | undefined> {
     const session = this.#session
     return this.#inTurn(async () => {
-      await condition(() => session.decided || session.cancelRequested || isWithdrawn())
+      const { remedies } = session
+      await condition(
+        () => session.decided || session.cancelRequested || isWithdrawn() || session.remedies !== remedies,
+      )
+      if (session.lentTo) await this.#untilReturned()
       if (!session.decided && !session.cancelRequested) session.withdrawn()
       return session.takeDecision()
     })
@@ -254,11 +297,12 @@ export class TemporalPorts implements Ports {
     const session = this.#session
     if (!session.paused || session.cancelRequested) return
     // Show the run as paused only once no other branch is running a step.
-    if (this.#running > 0)
-      await condition(() => this.#running === 0 || !session.paused || session.cancelRequested)
+    if (session.inProgress.all > 0)
+      await condition(() => session.inProgress.all === 0 || !session.paused || session.cancelRequested)
     if (!session.paused || session.cancelRequested) return
     session.stopped(true)
     await condition(() => !session.paused || session.cancelRequested)
+    if (session.lentTo) await this.#untilReturned()
     session.stopped(false)
   }
 
@@ -284,6 +328,9 @@ export function activityRequest(
   const { action: _action, ...request } = call
   return { run, ...request, ...(strictScripts && { strictScripts }) }
 }
+
+/** A run counts as idle during a wait of this length. */
+const longWaitMs = 5 * 60_000
 
 const noRoom =
   'The results of this run exceed the 2 MiB that Temporal accepts for a new execution, and the history of the current execution is nearly full. The remaining space is reserved for a rollback. Either roll back, or abort and start a new run for the remaining work. To store fewer results, omit "id" from steps whose output is not needed.'

@@ -12,6 +12,7 @@ import type { Harm } from '../../../dsl/program/harm.ts'
 import type { Json, RetrySpec } from '../../../dsl/program/program.ts'
 import { type Values, defined } from '../../../dsl/util/json.ts'
 import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows/contract/ports.ts'
+import type { RunStatus } from '../../../workflows/contract/run-api.ts'
 import type { Answer } from '../../common/answer.ts'
 import { InputError } from '../../common/failure.ts'
 import type { HttpAnswer, HttpRequest } from '../../common/http/client.ts'
@@ -40,6 +41,10 @@ export interface RecordedRuns {
   latest(cluster: string, runbook: string, id?: string): Promise<readonly string[]>
   /** The actions that a run has completed. */
   actionsOf(key: string): Promise<readonly { readonly action: string; readonly output: unknown }[]>
+  /** The changes that a run has begun, whatever became of them, unless they were refused. */
+  changesOf?(
+    key: string,
+  ): Promise<readonly (Pick<RecordedChange, 'action' | 'effect'> & { readonly with: Values })[]>
   /** The recoveries of a cluster, finished or not, newest first. */
   recoveries?(cluster: string): AsyncIterable<RecordedRecovery>
   /** The steps on a cluster that were not reads and had not ended by that time. Runs of `reading` are not read. */
@@ -63,7 +68,7 @@ export interface RecordedRecovery {
 /** The context passed to an action along with its input. */
 export interface ActionContext extends SystemClients {
   readonly run: RunIdentity
-  /** The path of the step in this run, with iterations: `move[etcd-1]/stop`. */
+  /** Identifies the step in this run, and names its remote jobs. Usually its path: `move[etcd-1]/stop`. */
   readonly step: string
   /** The quorum state that the runbook expects the cluster to be in. */
   readonly quorum: 'kept' | 'lost'
@@ -97,6 +102,8 @@ export interface ActionContext extends SystemClients {
    * runbooks.
    */
   readonly tryPlan?: TryPlan
+  /** Returns the run that holds a cluster's lock while it waits for a person. Available only in a worker. */
+  readonly findWaitingRun?: (cluster: string) => Promise<RunStatus | undefined>
   /** Available only in a worker. */
   readonly runs?: RecordedRuns | undefined
   /** The worker's state directory. */
@@ -194,6 +201,13 @@ export interface Action extends ActionSpec {
   readonly complete?: (given: Values, input?: Values) => Json
   /** The action's effect on the members that its input names, so that a run can say which ones it has stopped. */
   readonly service?: ServiceChange
+  /**
+   * Set if the action replaces, moves or removes the `member` that its input names, or that member's data, or the data
+   * of the whole `cluster`. If a remedy does this, the waiting run no longer undoes its earlier steps there.
+   */
+  readonly replaces?: 'member' | 'cluster'
+  /** Set for the changes of a backup. A run with no others starts even if a waiting run holds the lock. */
+  readonly backsUp?: true
   /** Set for a custom action, which a user defined in a file. */
   readonly ofUser?: true
   /** Set for a change whose content the user supplies. The run checks that it has not stopped a member. */
@@ -349,12 +363,13 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
 ): Action {
   const { name, title, doc, effect, needs, subject, example, input, output, preconditions = [] } = definition
   const { service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt } = definition
+  const { needsNoMajority, replaces, backsUp } = definition
   const asInput = z.custom<z.output<In>>()
   const inputOf = cached(({ inputs }: Pick<PreconditionSpec, 'inputs'>) => partOf(input, inputs))
   return Object.freeze({
     ...{ name, title, doc, effect, needs, subject, example },
     ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt }),
-    ...defined({ needsNoMajority: definition.needsNoMajority }),
+    ...defined({ needsNoMajority, replaces, backsUp }),
     input: z.toJSONSchema(input, { io: 'input' }) as JsonSchema,
     output: z.toJSONSchema(output) as JsonSchema,
     timeoutMs: definition.timeoutMs ?? 60_000,

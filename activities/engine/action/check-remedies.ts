@@ -1,16 +1,18 @@
 import { type Finding, type FindingRemedy, sentences, manualRemedy } from './finding.ts'
 import type { ActionContext, PlanOutcome } from './action.ts'
+import { withWaitingRun } from './waiting-run.ts'
 
 type TryPlan = (remedy: FindingRemedy) => Promise<PlanOutcome>
 
-/** Checks the remedies with the worker's planner, if there is one. */
+/** Checks the remedies with the worker's planner, if there is one, and adapts them to a run that holds the lock. */
 export async function planRemedies(found: readonly Finding[], cluster: string, context: ActionContext) {
-  const { tryPlan, progress } = context
+  const { tryPlan, findWaitingRun, progress } = context
   if (!tryPlan) return found
-  return checkRemedies(found, ({ runbook, inputs }) => {
+  const checked = await checkRemedies(found, ({ runbook, inputs }) => {
     progress({ text: `found ${found[0]?.code}; checking the plan of ${runbook}` })
     return tryPlan(runbook, { cluster, ...inputs })
   })
+  return withWaitingRun(checked, await findWaitingRun?.(cluster))
 }
 
 /**

@@ -61,6 +61,7 @@ export interface Attempt extends HeldLocks {
   /** Returns true if the run was cancelled. Missing if cancellation does not stop this step. */
   readonly isCancelRequested?: () => Promise<boolean>
   readonly tryPlan?: TryPlan
+  readonly findWaitingRun?: ActionContext['findWaitingRun']
   readonly lenientScripts?: true
   readonly isPlanned?: true
   /** Runs an activity on external workers. */
@@ -332,7 +333,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
   const { shared } = environment
   const own: OwnParts = {
     run: request.run,
-    step: request.step,
+    step: request.job ?? request.step,
     quorum: request.quorum ?? 'kept',
     ...(request.overrides && { overrides: request.overrides }),
     timeoutMs: attempt.timeoutMs ?? action.timeoutMs,
@@ -355,6 +356,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
     ...(attempt.lenientScripts && { lenientScripts: true }),
     ...(attempt.isPlanned && { isPlanned: true }),
     ...(attempt.tryPlan && { tryPlan: attempt.tryPlan }),
+    ...(attempt.findWaitingRun && { findWaitingRun: attempt.findWaitingRun }),
     http: async (asked) => {
       if (!asked.reads) recorder.touch()
       return environment.http(asked, signal)

@@ -23,6 +23,7 @@ import { skippedBecause, skippedOutput } from '../../../engine/action/skipped.ts
 export const backupPrune = defineAction({
   name: 'backup.prune',
   title: 'remove old backups',
+  backsUp: true,
   doc: "Removes a cluster's old backups, separately for each destination. Unless the inventory sets `keep` or `maxAge`, retains two days of backups, then one a day for two weeks and one a week for two months. If `maxAge` is set, removes the backups that are older. Before it removes any, it verifies the newest until it has found `keep` valid ones (default 7), which always stay. In a bucket, verification stops at the first valid backup, and locked objects are left in place. With continuous backup, the snapshots that the retained changes build on stay too. Removes only backups that are known to belong to this cluster's lineage, and skips destinations that could not be listed completely. If the cluster has lost writes, keeps the backups from before the loss. Backups that versions before 0.5.0 kept without a limit are left to etcd-clean-up.",
   effect: 'destroy',
   needs: ['workHost'],
@@ -48,6 +49,13 @@ export const backupPrune = defineAction({
   }),
   example: { cluster: 'demo' },
   timeoutMs: 60 * 60_000,
+  probe: async ({ cluster: name }, context) => {
+    const { beside } = context.run
+    if (beside === undefined) return undefined
+    const why = `Run ${beside} holds the lock on ${name} and may still need any backup, so none was removed.`
+    const { backups } = await readRepository(context, clusterNamed(context.inventory, name))
+    return { removed: [], kept: backups.map(copyName), why, problems: [], ...skippedBecause(why) }
+  },
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const scope = { context, cluster }

@@ -29,6 +29,7 @@ import { storingHosts } from '../../access/client/pool.ts'
 export const backup = defineAction({
   name: 'etcd.backup',
   title: 'take a verified snapshot',
+  backsUp: true,
   doc: "Takes a snapshot from a healthy voting member whose data matches the majority. The snapshot is saved on that member's host, on a spare, or on the work host of a managed cluster. Prefers followers to the leader, and picks the member with the least lag. The snapshot counts as a backup only after its embedded SHA-256 is verified and `etcdutl snapshot status` succeeds. Stores the backup in every backup destination in the inventory. If none names a host or bucket, the backup stays on the host that took it, and a second copy goes to a spare, another member or the worker's machine. Leaves free the space that etcd needs on a shared disk. If space is short and the inventory sets neither `keep` nor `maxAge`, removes older backups, but never the newest seven verified ones. With `recipients`, also encrypts the snapshots that ended runs have left on the hosts. One successful destination is enough; `missed` lists the destinations that failed. A copy in a bucket is verified by reading it back. A backup that goes to another host or a bucket, or is encrypted with age, is streamed through the worker's memory and not written to the worker's disk, except as that second copy. If etcd does not authorize the member's own certificate to take a snapshot, the worker requests the snapshot instead. Writes a manifest next to the backup, which includes the member's settings without secrets.",
   effect: 'change',
   needs: ['api', 'workHost'],
@@ -164,8 +165,15 @@ export const backup = defineAction({
       }),
     })
     const members = cluster.managed ? [] : Object.values(cluster.members)
-    await forgetLeftovers(context, cluster, [...members, ...responding, taker, received.host].filter(Boolean))
-    const unencrypted = await encryptLeftovers(scope, responding)
+    // What looks like a leftover may belong to the waiting run.
+    const isAlone = context.run.beside === undefined
+    if (isAlone)
+      await forgetLeftovers(
+        context,
+        cluster,
+        [...members, ...responding, taker, received.host].filter(Boolean),
+      )
+    const unencrypted = await encryptLeftovers(scope, isAlone ? responding : [])
     const [{ host, path, manifest }] = copies
     return {
       host,

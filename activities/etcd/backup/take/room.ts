@@ -147,7 +147,7 @@ export async function whyNoRoomForChanges(
   return room?.is === 'no' ? room.why : ''
 }
 
-/** Makes room for the backup of one step by removing older ones. */
+/** Makes room for the backup of one step by removing older ones, unless a waiting run holds the lock. */
 export class Thinning {
   /** As HOST:PATH. */
   readonly removed: string[] = []
@@ -178,7 +178,9 @@ export class Thinning {
     if ('is' in measured) return { answer: measured, copies: [] }
     const answer = judgeRoom(demand.host, measured)
     const thinnable =
-      answer.is === 'no' && (await attempt(() => (this.#thinnable ??= findThinnable(this.#scope))))
+      answer.is === 'no' &&
+      this.#scope.context.run.beside === undefined &&
+      (await attempt(() => (this.#thinnable ??= findThinnable(this.#scope))))
     const left = (thinnable && 'value' in thinnable ? thinnable.value : []).filter(
       (copies) => !copies.some((one) => this.removed.includes(copyName(one))),
     )

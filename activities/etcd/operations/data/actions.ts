@@ -36,6 +36,7 @@ const renames = {
 export const setAside = defineAction({
   name: 'dir.setAside',
   title: 'move data directory aside',
+  replaces: 'member',
   doc: 'Renames the data directory to DATADIR.quorate-RUN-TIME on the same file system, so that etcd can no longer start from that data. If the directory is a mount point or a symbolic link, moves its contents to DATADIR/.quorate-RUN-TIME instead. A separate write-ahead log directory (walDir in the inventory) gets the same suffix and is restored together with the data. Deletes nothing. Does nothing if there is no data directory.',
   needs: ['host', 'process'],
   ...renames,
@@ -57,6 +58,7 @@ export const setAside = defineAction({
 export const restore = defineAction({
   name: 'dir.restore',
   title: 'restore the data directory',
+  replaces: 'member',
   doc: 'Restores the data directory that this run moved aside on the host. Does nothing if the run has not moved anything aside there. The service.start action decides whether etcd is allowed to start with this data.',
   needs: ['host', 'process'],
   ...renames,
@@ -88,6 +90,7 @@ export const restore = defineAction({
 export const activate = defineAction({
   name: 'dir.activate',
   title: 'activate the copy',
+  replaces: 'member',
   doc: "Renames the copy that this run created on the host so that it becomes the data directory. If the data directory is a mount point or a symbolic link, the copy's contents, owner and mode are transferred to that directory instead.",
   needs: ['host', 'process'],
   ...renames,
@@ -101,6 +104,7 @@ export const activate = defineAction({
 export const deactivate = defineAction({
   name: 'dir.deactivate',
   title: 'deactivate the copy',
+  replaces: 'member',
   doc: 'Reverses dir.activate or etcd.restore: moves the data that this run activated on the host back to DATADIR.quorate-RUN, or to DATADIR/.quorate-RUN for a mount point. Does nothing if the run has not activated any data there.',
   needs: ['host', 'process'],
   ...renames,

@@ -63,6 +63,7 @@ export const movePrepare = defineAction({
 export const move = defineAction({
   name: 'dir.move',
   title: 'switch to the copy in the new directory',
+  replaces: 'member',
   doc: 'Moves the data directory of a stopped member aside, as dir.setAside does, and activates the exact copy that dir.copy made for other directories on the same host. Changes neither the configuration nor the inventory. etcd must be fenced.',
   ...shared,
   output: z.strictObject({ path: z.string().describe('The new path of the old data') }),

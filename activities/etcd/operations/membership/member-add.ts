@@ -34,6 +34,7 @@ type Input = z.output<typeof input>
 export const memberAdd = defineAction({
   name: 'etcd.member.add',
   title: 'add a member',
+  replaces: 'member',
   doc: 'Adds a member to the cluster with the peer URL of the given host. The URL uses the same scheme as the other peers. By default the member is added as a learner, which does not vote. Quorum is therefore not affected while the member has not started yet. Returns the initial cluster that the member must be started with. Refuses to add a second learner. Refuses to run while another added member has not started, or while the data of the leader differs from that of the majority. Refuses to run while a voting member is down, unless the etcd version allows it. etcd 3.5.30, 3.6.11 and 3.7 allow it if the healthy voting members form a quorum of the enlarged cluster. If an earlier attempt already added the member and it has not started, that member is reused. On etcd 3.6, if another member recently moved away from the peer URL, the action first forces a raft snapshot on the members. Without that snapshot, they might fail to restart.',
   effect: 'change',
   needs: ['api', 'host', 'process'],

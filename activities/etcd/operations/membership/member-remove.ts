@@ -20,6 +20,7 @@ import { unlessRefused } from '../../../common/unless-refused.ts'
 export const memberRemove = defineAction({
   name: 'etcd.member.remove',
   title: 'remove a member',
+  replaces: 'member',
   doc: 'Permanently removes a member from the cluster. Never start etcd with the data of the removed member again. If the member is the leader, leadership is transferred first. Refuses to run unless the remaining members maintain quorum. A healthy voting member is removed only if the cluster keeps the specified failure tolerance. etcd does not enforce this, and would even shrink a two-member cluster to one. Asks for approval if the member has writes that the cluster lacks. Does nothing if the member was already removed.',
   effect: 'disrupt',
   needs: ['api', 'host', 'process'],

@@ -26,6 +26,7 @@ const fenceApproved: Precondition<OnHost> = {
 export const fenceOldMember = defineAction({
   name: 'service.fenceOldMember',
   title: 'stop and fence the old member',
+  replaces: 'member',
   doc: 'Stops and fences etcd on a host that a recovery left out, after comparing its newest keys with the recovered cluster. Leaves its data in place. Does nothing if the host is fenced and etcd is stopped.',
   // It takes no member of the cluster out of service.
   effect: 'change',

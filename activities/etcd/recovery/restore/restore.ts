@@ -24,6 +24,7 @@ import { shellScript } from '../../../common/shell-script.ts'
 export const restoreSnapshot = defineAction({
   name: 'etcd.restore',
   title: 'restore the snapshot',
+  replaces: 'cluster',
   doc: "Creates a member's data directory from a snapshot on its host. The restore uses the full initial cluster and a token unique to this run, so the cluster and its members get new IDs and never mix with old members. The snapshot is restored into a directory on the data disk, unless etcd.restore.stage has already done so. Existing data is never overwritten. If `bumpBy` is set and the host's etcdutl supports it, the revision is bumped and older revisions are marked as compacted. This ensures that watches never see a revision twice.",
   effect: 'change',
   needs: ['host', 'process'],

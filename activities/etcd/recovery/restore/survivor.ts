@@ -175,6 +175,7 @@ export const survivorEncrypt = defineAction({
 export const survivorForce = defineAction({
   name: 'survivor.force',
   title: 'force a single-member cluster from a survivor',
+  replaces: 'cluster',
   doc: "Turns a stopped member's data directory into a single-member cluster. Starts etcd on it once with --force-new-cluster, outside the service manager, so the flag never appears in any configuration. Sets the member's peer URLs from its configuration and stops etcd. If a NOSPACE alarm is active, defragments the database and disarms the alarm. Retains a copy of the original data on the same disk, and proves against it that nobody else wrote to the data. Afterwards, service.start can start the member. The member ID and cluster ID do not change, so the old data of all other members must stay fenced permanently.",
   effect: 'destroy',
   needs: ['host', 'process'],
