@@ -126,18 +126,18 @@ export async function askForDecision(run: Run, build: () => Waiting, phase: RunP
   const asked = build()
   if (early?.isOpen) await early.withdraw()
   const checking = ports.checkCommands?.((asked.approval ?? asked.failure).message)
-  let waiting = checking ? withCaveat(asked, await checking) : asked
+  let question = checking ? withCaveat(asked, await checking) : asked
   try {
     for (;;) {
-      if (ports.reload && !waiting.approval) waiting = { ...waiting, canReload: true }
-      waiting = withoutOnward(run, waiting)
+      const canReload = ports.reload && !question.approval && ({ canReload: true } as const)
+      const waiting = withoutOnward(run, { ...question, ...canReload })
       report('waiting', waiting)
       const decision = await ports.decide(waiting, memory.state)
       if (decision && !decision.reload && waiting.offers.includes(decision.kind)) return decision
       const ofEdit = decision?.reload && (await offerReload(run, waiting, decision, decision.reload))
       const remedy = ports.remedies?.().at(-1)
       const note = ofEdit ?? (remedy && remedyNote(remedy))
-      waiting = { ...build(), ...defined({ note }) }
+      question = { ...build(), ...defined({ note }) }
     }
   } finally {
     report(phase)
