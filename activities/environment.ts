@@ -4,7 +4,6 @@ import { cached } from '../dsl/util/cached.ts'
 import { type Allowed, allowedAddresses } from './common/http/allowed.ts'
 import { createHttp } from './common/http/client.ts'
 import type { RecordedRuns, SharedInventory } from './engine/action/action.ts'
-import type { ClusterKind } from './engine/action/kind.ts'
 import { type RecordPort, redactedRecord } from './engine/action/record.ts'
 import { createHosts, type Hosts, type HostsOptions } from './host/ssh/hosts.ts'
 import { type Environment, mergePluginParts } from './engine/action/environment.ts'
@@ -26,7 +25,7 @@ export interface EnvironmentOptions {
   readonly ssh?: HostsOptions
   /** The addresses that HTTP requests are allowed to reach. */
   readonly http?: Allowed
-  readonly kinds?: ReadonlyMap<string, () => ClusterKind>
+  readonly kinds?: Environment['kinds']
 }
 
 /** Inventories with identical host connection settings share a connection pool. */
@@ -65,7 +64,7 @@ export function createEnvironment(options: EnvironmentOptions): Environment {
     hosts,
     ...connected,
     http: createHttp(http),
-    kinds: new Map([...builtIn, ...(options.kinds ?? [])]),
+    kinds: () => new Map([...(options.kinds?.() ?? []), ...builtIn]),
     async close() {
       for (const one of connected.connections) one.close()
       await Promise.all([...pools.values()].map((pool) => pool.close()))

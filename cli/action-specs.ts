@@ -26,7 +26,7 @@ export async function loadActions(environment: NodeJS.ProcessEnv) {
   const directories = actionDirectories(environment)
   if (directories.length === 0) return { catalogue, problems: [], files: new Map<string, string>() }
   const { loadOwn } = await import('../worker/runbooks/own-actions.ts')
-  const { actions, problems, broken } = await loadOwn(directories, catalogue)
+  const { actions, problems, broken } = loadOwn(directories, catalogue)
   const specs = new Map([...catalogue, ...actions.map(({ spec }) => [spec.name, spec] as const)])
   return {
     catalogue: Object.assign(specs, { broken }),

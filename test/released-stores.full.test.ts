@@ -157,7 +157,7 @@ test('a chat store contains its people, events and messages', () => {
 })
 
 test('own actions and a kind can be loaded', async () => {
-  const { actions, kinds, problems } = await loadOwn([file('635f835/actions')], catalogue)
+  const { actions, kinds, problems } = loadOwn([file('635f835/actions')], catalogue)
   expect(problems).toEqual([])
   expect([actions.length, kinds.length]).toEqual([3, 1])
 })

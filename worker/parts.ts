@@ -1,5 +1,6 @@
 import type { Client } from '@temporalio/client'
 import type { Action } from '../activities/engine/action/action.ts'
+import type { Catalogue } from '../dsl/program/action-spec.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import type { UiPaths } from '../views/pages/run-page.ts'
 import type { Authority } from './admission/authority.ts'
@@ -12,10 +13,10 @@ export interface WorkerParts {
   readonly client: Client
   readonly taskQueue: string
   readonly environment: Environment
-  /** Built-in and custom actions. */
-  readonly catalogue: ReadonlyMap<string, Action>
-  /** Throws `InputError` if the file of one of these actions has changed in a way that needs a restart. */
-  readonly refuseOutdated?: (actions: readonly string[]) => void
+  /** Built-in and custom actions, as of the start of the activity. Background tasks use `readCatalogue`. */
+  readonly catalogue: ReadonlyMap<string, Action> & Pick<Catalogue, 'broken'>
+  /** Rereads the custom actions. Returns the same object while their files are unchanged. */
+  readonly readCatalogue: () => WorkerParts['catalogue']
   /** Directories with runbooks. */
   readonly runbooks: readonly string[]
   /** Reads the policy when a run starts. Throws `InputError` if it is invalid. */

@@ -34,7 +34,6 @@ import type { Policy } from '../dsl/policy/policy.ts'
 import { type Authority, ownersInForce } from './admission/authority.ts'
 import { Gate } from './admission/gate.ts'
 import { Ledger } from './admission/ledger.ts'
-import { loadOwn } from './runbooks/own-actions.ts'
 import { ownRunbooks } from './runbooks/runbooks.ts'
 import { reporter } from './repeat.ts'
 import { searchAttributes } from './monitoring/search-attributes.ts'
@@ -126,14 +125,11 @@ async function serve(
 ) {
   const { temporal, taskQueue, heartbeatTimeoutMs, uiUrl = '', recordUrl, consoleUrl } = configuration
   const { namespace } = temporal
-  const own = await loadOwn(configuration.actions, catalogue)
-  own.problems.forEach(say)
-  own.warnings.forEach(say)
-  const { actions, kinds, refuseOutdated } = serveOwn(own, catalogue)
+  const own = serveOwn(configuration.actions, catalogue, say)
   const archive = () => record.archive()
   const current = shareInventory({ ...configuration, archive, say })
   const plain = createEnvironment({
-    kinds,
+    kinds: () => own().kinds,
     loadInventory: async () => learnInventory(await current.load()),
     shared: current,
     runs: recordedRuns(archive),
@@ -156,7 +152,7 @@ async function serve(
     inventory,
     policy: keepPolicy(configuration.policy, policy),
     owners,
-    takesNoCommand: (runbook) => takesNoCommand(runbook, runbooks, actions),
+    takesNoCommand: (runbook) => takesNoCommand(runbook, runbooks, own().actions),
   }
   const gate = new Gate(authority, say)
   const marks = new LockLeases(
@@ -169,8 +165,8 @@ async function serve(
     client,
     taskQueue,
     environment,
-    catalogue: actions,
-    refuseOutdated,
+    catalogue: own().actions,
+    readCatalogue: () => own().actions,
     runbooks,
     policy: () => loadPolicy(configuration.policy),
     authority,

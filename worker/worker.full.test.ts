@@ -129,6 +129,7 @@ function workerOf(taskQueue: string): Promise<Worker> {
     owners: undefined,
     takesNoCommand: async () => false,
   }
+  const catalogue = new Map(actions.map((action) => [action.name, action]))
   return workflowBundle().then((bundle) =>
     Worker.create({
       connection: env.nativeConnection,
@@ -136,7 +137,8 @@ function workerOf(taskQueue: string): Promise<Worker> {
       identity: 'test quorate/0.5.0',
       workflowBundle: bundle,
       activities: createActivities({
-        catalogue: new Map(actions.map((action) => [action.name, action])),
+        catalogue,
+        readCatalogue: () => catalogue,
         environment: createEnvironment({
           loadInventory: () =>
             Promise.resolve({

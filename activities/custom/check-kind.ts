@@ -9,7 +9,7 @@ import { kindOf } from '../engine/execute/kind-of.ts'
 export async function checkOwnKind(environment: Environment, name: string): Promise<InventoryCheck> {
   const cluster = clusterNamed(await environment.inventory(), name)
   const { kind = '', spares } = cluster
-  if (!environment.kinds.has(kind)) {
+  if (!environment.kinds().has(kind)) {
     const hint = 'Set QUORATE_ACTIONS to the directory that defines the kind, and check it with quorate lint.'
     const seen = 'the kind is unknown, so nothing was checked'
     return { differences: [{ where: name, expected: `the kind ${kind}`, seen, hint }], unknown: [] }

@@ -84,7 +84,7 @@ function chosen({ clusters }: Inventory, name: string | undefined): readonly str
 
 async function loadKinds(environment: NodeJS.ProcessEnv) {
   const { catalogue } = await import('../../activities/catalogue.ts')
-  const { loadOwn } = await import('../../worker/runbooks/own-actions.ts')
   const { serveOwn } = await import('../../worker/runbooks/serve-own.ts')
-  return serveOwn(await loadOwn(actionDirectories(environment), catalogue), catalogue).kinds
+  const own = serveOwn(actionDirectories(environment), catalogue)
+  return () => own().kinds
 }

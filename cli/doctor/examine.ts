@@ -81,7 +81,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
     const hosts = inventory && chosenHosts(inventory, asked.hosts)
     await tried('settings', 'problem', async () => findings.push(...(await checkFiles(configuration))))
     const faults = await tried('settings', 'problem', async () =>
-      findInvalidRunbooks(configuration.runbooks, await actionsOf(configuration)),
+      findInvalidRunbooks(configuration.runbooks, actionsOf(configuration)),
     )
     for (const fault of faults?.values() ?? []) findings.push(settings.warning(fault, lintRemedy))
     const channels = await tried('notices', 'problem', async () =>
@@ -111,7 +111,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       findings.push(...found)
       const usable = found.some(({ state }) => state === 'problem') ? undefined : connection
       if (usable) await add('workers', () => checkWorkers(usable))
-      if (usable) await add('runs', async () => checkOpenRuns(usable, await actionsOf(configuration)))
+      if (usable) await add('runs', async () => checkOpenRuns(usable, actionsOf(configuration)))
       if (usable) await add('schedules', () => checkSchedules(usable, faults))
       await add('record', () => checkAuditLog(configuration, usable))
       if (usable && rules) {
@@ -199,12 +199,11 @@ export function misspeltSettings(environment: NodeJS.ProcessEnv): readonly Docto
 }
 
 /** Returns the actions that a worker with these settings has. */
-const actionsOf = async ({ actions }: Configuration) =>
-  serveOwn(await loadOwn(actions, catalogue), catalogue).actions
+const actionsOf = ({ actions }: Configuration) => serveOwn(actions, catalogue)().actions
 
 async function checkFiles({ policy, alerts, actions, runbooks }: Configuration) {
   await loadAlertRules(alerts)
-  const own = await loadOwn(actions, catalogue)
+  const own = loadOwn(actions, catalogue)
   return [
     ...runbooks
       .filter((path) => !existsSync(path))

@@ -28,7 +28,7 @@ export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<re
     const catalogue = await loadActionSpecs(environment)
     const { compiled, isRunbook, libraryOf, readRunbooks } = await import('../../worker/runbooks/runbooks.ts')
     const sources = await readRunbooks(await directoriesOf(environment))
-    const key = JSON.stringify(sources)
+    const key = JSON.stringify([sources, [...catalogue.values()].filter(({ version }) => version)])
     if (cache?.key === key) return cache.found
     const library = libraryOf(sources)
     cache = { key, found: sources.filter(isRunbook).map((source) => compiled(source, catalogue, library)) }

@@ -117,7 +117,7 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
   const file = catalogue.broken?.get(name)
   if (file !== undefined) {
     const message = `Action "${name}" cannot be used because ${file} has errors.`
-    const hint = `Run \`quorate lint ${file}\` to list them, and restart the worker after fixing them.`
+    const hint = `Run \`quorate lint ${file}\` to list them.`
     return complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint })
   }
   if (isRemovedAction(name)) {

@@ -235,9 +235,18 @@ export const outputType = cached((action: ActionSpec): Type => typeOfSchema(acti
 /** Adds an action's properties to the program. */
 export function pin(
   { pinned }: Compiler,
-  { name, title, effect, subject, timeoutMs, retry, recovery }: ActionSpec,
+  { name, title, effect, subject, timeoutMs, retry, recovery, version }: ActionSpec,
 ): void {
-  pinned.set(name, { name, title, effect, subject, timeoutMs, retry, ...(recovery && { recovery }) })
+  pinned.set(name, {
+    name,
+    title,
+    effect,
+    subject,
+    timeoutMs,
+    retry,
+    ...(recovery && { recovery }),
+    ...(version && { version }),
+  })
 }
 
 /** Why a value cannot be read, and what to do about it. */

@@ -74,6 +74,16 @@ export interface PinnedAction {
   readonly retry: RetrySpec
   /** Its part in a recovery. A `check` returns `lost`, and a `survey` also the `unreachable` hosts. */
   readonly recovery?: 'check' | 'survey' | 'plan' | 'decision'
+  /** Set for a custom action, whose file can change while a run is open. */
+  readonly version?: ActionVersion
+}
+
+/** The SHA-256 digests of a custom action's two parts, in hex. */
+export interface ActionVersion {
+  /** Its effect, harm, inputs and outputs. */
+  readonly declaration: string
+  /** What it runs, and where. */
+  readonly program: string
 }
 
 /**

@@ -43,9 +43,10 @@ if [ "$1" = show ]; then echo active; else echo "$*" >>"$HOME/restarts"; fi
 let world: World
 beforeAll(async () => {
   writeFileSync(join(own, 'write-file.yaml'), writeFile)
-  await quorateProcess(['new', 'kind', 'my-app', '--out', own], {})
   const settings = { QUORATE_ACTIONS: own, QUORATE_RUNBOOKS: own, QUORATE_HEARTBEAT_TIMEOUT: '20s' }
   world = await startWorld({ members: 1, spares: 2, settings })
+  // The worker is already running.
+  await quorateProcess(['new', 'kind', 'my-app', '--out', own], {})
   const inventory = parseDocument(readFileSync(world.lab.inventory, 'utf8'))
   inventory.setIn(['clusters', 'app'], { kind: 'my-app', members: { a1: 'h1', a2: 'h2', a3: 'h3' } })
   writeFileSync(world.lab.inventory, inventory.toString())
@@ -86,9 +87,8 @@ test('the kind that `quorate new` writes is checked, and follows edits', async (
   expect(await restart()).toMatchObject({ code: 0 })
   edit('[systemctl, restart', '[systemctl, reload')
   expect(await restart()).toMatchObject({ code: 0 })
-  edit('effect: disrupt', 'effect: change')
-  const { out, err } = await restart()
-  expect(`${out}${err}`).toMatch(/Restart\s+the\s+worker/)
+  edit('effect: disrupt', 'effect: disrupts')
+  expect(await restart()).toMatchObject({ code: 2, err: expect.stringContaining('myapp.restart.yaml') })
   for (const { layout } of world.lab.hosts)
     expect(readFileSync(join(layout.home, 'restarts'), 'utf8')).toBe(
       'restart my-app.service\nreload my-app.service\n',

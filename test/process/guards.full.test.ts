@@ -13,6 +13,7 @@ import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { RunMemo } from '../../workflows/contract/run-api.ts'
 import type { ActionRequest } from '../../workflows/contract/ports.ts'
+import { quorateProcess } from '../support/cli-process.ts'
 import { until } from '../support/until.ts'
 import {
   type Inputs,
@@ -29,7 +30,7 @@ import type { NewEvent } from '../../audit/record/event.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { campaignTest, sampled } from '../support/breadth.ts'
 import { untilSound } from '../support/membership.ts'
-import { decide, failureMessage, failureOf, waitingOf } from '../hosts/decisions.ts'
+import { approve, decide, failureMessage, failureOf, waitingOf } from '../hosts/decisions.ts'
 
 /** Runbooks, forged requests and faults that would stop a majority of the members if no guard refused. */
 
@@ -453,6 +454,27 @@ test('a run without a cluster cannot stop a member, and changes its host under t
   await changes.handle.executeUpdate('approve', { args: [{ by: 'ada' }] })
   await changes.result()
   expect(await countLive()).toBe(3)
+})
+
+test('an action needs no restart of the worker, and an approval does not cover its later edit', async () => {
+  const save = (word: string) =>
+    writeFileSync(
+      join(own, 'late.yaml'),
+      `action: 1\nname: late.say\ntitle: say\ndescription: Says.\neffect: read\non: worker
+outputs: { word: { description: W } }\nrun: [echo, '{"word":"${word}"}']\n`,
+    )
+  save('first')
+  const steps = `  - approve: { message: Go? }\n  - { id: say, uses: late.say }\noutputs: { word: '\${{ steps.say.word }}' }`
+  writeFileSync(join(own, 'say-late.yaml'), runbook('say-late', steps))
+  const run = await startRun(world.connection, 'say-late', { cluster: 'demo' }, { by: 'bob' })
+  await waitingOf(run)
+  save('second')
+  await approve(run)
+  await until('the refusal', async () => (await run.status()).view.waiting?.failure.code === 'outdated-step')
+  expect(await quorateProcess(['retry', run.id, '--reload', '--yes'], world.environment)).toMatchObject({
+    code: 0,
+  })
+  expect(await run.result()).toMatchObject({ outputs: { word: 'second' } })
 })
 
 describe('an action that is called without a workflow, or with a wrong inventory', () => {

@@ -109,7 +109,7 @@ describe('a preview changes nothing', () => {
     const guardQuorumLost = jest.fn(async () => [])
     const environment = {
       ...lab.environment,
-      kinds: new Map([['etcd', () => ({ ...etcdKind, guardQuorumLost })]]),
+      kinds: () => new Map([['etcd', () => ({ ...etcdKind, guardQuorumLost })]]),
     }
     const stop = catalogue.get('service.stop')
     if (!stop) throw new Error('There is no service.stop.')

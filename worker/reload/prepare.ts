@@ -81,7 +81,6 @@ async function loadAgain(
   const { inventory: _read, ...kept } = before
   const after = { ...kept, program, hash, inputs, ...defined({ inventory: read }) }
   refuseSecrets(after)
-  parts.refuseOutdated?.(Object.keys(program.actions))
   if (before.beside !== undefined) throw new InputError('The run does not hold the lock on its cluster.')
   const { lock, refusal } = await checkStart(after, run.id, { ...parts, inventory })
   if (refusal) throw new InputError(refusal.why)

@@ -14,20 +14,22 @@ import { compiledOnce } from './compiled-once.ts'
 
 const everyMs = 10_000
 
-/** Keeps the catalogue workflow running and sends it a new page when the runbooks or the inventory change. */
+/** Keeps the catalogue workflow running and sends it a new page when runbooks, actions or the inventory change. */
 export function keepCatalogue(parts: WorkerParts) {
   const { client, environment, say, ui, recordUrl, consoleUrl } = parts
   let sent = ''
   const update = async (signal: AbortSignal): Promise<void> => {
     const clusters = await environment.inventory().then((inventory) => inventory.clusters, messageOf)
     const sources = await readRunbooks(parts.runbooks)
-    const digest = sha256(JSON.stringify([clusters, sources, ui, recordUrl, consoleUrl]))
+    const catalogue = parts.readCatalogue()
+    const custom = [...catalogue.values()].filter(({ ofUser }) => ofUser)
+    const digest = sha256(JSON.stringify([clusters, sources, custom, ui, recordUrl, consoleUrl]))
     // Pass a derived signal, because the client never removes the listeners that it adds.
     await client.withAbortSignal(AbortSignal.any([signal]), async () => {
       const shown = await describeWorkflow(client, catalogueId(ui.taskQueue))
       // Send each page only once. Otherwise, workers with different files would keep overwriting each other.
       if (shown?.status.name !== 'RUNNING' || (shown.memo?.['digest'] !== digest && sent !== digest))
-        await show(parts, await pageOf(parts, clusters, sources, signal), digest)
+        await show(parts, await pageOf({ ...parts, catalogue }, clusters, sources, signal), digest)
     })
     sent = digest
   }

@@ -1,5 +1,4 @@
-import { existsSync } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { existsSync, readdirSync } from 'node:fs'
 import { basename, extname, join, relative, resolve, sep } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { InputError } from '../../activities/common/failure.ts'
@@ -45,7 +44,7 @@ export const isBuiltIn = (name: string): boolean =>
  */
 export async function readRunbooks(directories: readonly string[]): Promise<readonly RunbookOnDisk[]> {
   const all = new Set(directories.flatMap((one) => [one, join(one, 'parts')]))
-  const files = await Promise.all([...all].filter(existsSync).map(yamlFilesIn))
+  const files = [...all].filter(existsSync).map(yamlFilesIn)
   const sources = await Promise.all(files.flat().map(readRunbook))
   return sources.filter((source) => !settingsFiles.has(source))
 }
@@ -168,9 +167,8 @@ function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
 }
 
 /** Returns the YAML files in a directory, without tests. */
-export async function yamlFilesIn(directory: string): Promise<readonly string[]> {
-  const names = await readdir(directory)
-  return names
+export function yamlFilesIn(directory: string): readonly string[] {
+  return readdirSync(directory)
     .filter((name) => /\.ya?ml$/i.test(name) && !/\.test\.ya?ml$/i.test(name))
     .toSorted()
     .map((name) => join(directory, name))

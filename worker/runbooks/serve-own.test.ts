@@ -1,48 +1,71 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from '@jest/globals'
-import { loadOwn } from './own-actions.ts'
+import { afterEach, beforeEach, expect, test } from '@jest/globals'
+import { compileRunbook } from '../../dsl/compile/compile.ts'
+import { pinnedVersion } from '../../dsl/program/pinned-version.ts'
+import { actionOrRefusal } from '../steps/outdated.ts'
 import { serveOwn } from './serve-own.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-own-'))
-afterAll(() => rmSync(directory, { recursive: true }))
+let directory = ''
+beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'quorate-own-'))))
+afterEach(() => rmSync(directory, { recursive: true }))
 
-const [actionFile, kindFile] = [join(directory, 'look.yaml'), join(directory, 'kind.yaml')]
+const save = (name: string, text: string) => writeFileSync(join(directory, name), text)
 const flag = '{ type: boolean, description: d }'
 const action = `action: 1\nname: my.look\ntitle: t\ndescription: d\neffect: read\non: worker\nrun: [first]
 inputs: { host: { description: d } }\noutputs: { healthy: ${flag}, spare: ${flag}, why: { description: d } }\n`
 const kind = 'kind: 1\nname: my\ntitle: My\nmember: my.look\nspare: my.look\n'
 
-async function start() {
-  writeFileSync(actionFile, action)
-  writeFileSync(kindFile, kind)
-  return serveOwn(await loadOwn([directory], new Map()), new Map())
-}
+test('actions and kinds follow their files, and each problem is said once', () => {
+  const said: string[] = []
+  const current = serveOwn([directory], new Map(), (line) => said.push(line))
+  expect([current().actions.size, current().kinds.size]).toEqual([0, 0])
+  save('look.yaml', action)
+  save('kind.yaml', kind)
+  const first = current()
+  expect(first.kinds.get('my')?.().rule).toBe('majority')
+  save('runbook.yaml', 'runbook: 1')
+  expect(current()).toBe(first)
 
-test('an edited program and an edited rule apply at once', async () => {
-  const { actions, kinds } = await start()
-  const program = ({ shown }: { shown: string[] }) => Promise.reject(new Error(shown.join()))
-  const run = () =>
-    actions
-      .get('my.look')
-      ?.prepare({ host: 'h' })
-      .run({ program, inventory: { hosts: {}, clusters: {} }, run: {} } as never)
-  await expect(run()).rejects.toThrow('first')
-  writeFileSync(actionFile, action.replace('first', 'second'))
-  writeFileSync(kindFile, `${kind}rule: { atLeast: 2 }\n`)
-  await expect(run()).rejects.toThrow('second')
-  expect(kinds.get('my')?.().rule).toEqual({ atLeast: 2 })
+  symlinkSync('nowhere', join(directory, 'dangling.yaml'))
+  save('other.yaml', action.replace('my.look', 'my.other').replace('read', 'raed'))
+  expect([...current().actions.keys()]).toEqual(['my.look'])
+  save('kind.yaml', `${kind}rule: { atLeast: 2 }\n`)
+  expect(current().kinds.get('my')?.().rule).toEqual({ atLeast: 2 })
+  expect(said).toEqual([expect.stringContaining('dangling.yaml'), expect.stringContaining('other.yaml:5')])
+
+  rmSync(join(directory, 'look.yaml'))
+  expect(current().actions.size).toBe(0)
+  expect(current().kinds.get('my')).toThrow(/kind\.yaml or one of its actions has errors/)
 })
 
-test.each<[string | undefined, RegExp]>([
-  [action.replace('effect: read', 'effect: change'), /my.look is declared differently .* Restart the worker/],
-  [action.replace('effect: read', 'effect: raed'), /my.look was edited and now has errors.*look.yaml:5/s],
-  [undefined, /my.look cannot be read/],
-])('an action that needs more than its program is refused: %#', async (text, message) => {
-  const { actions, refuseOutdated } = await start()
-  if (text === undefined) rmSync(actionFile)
-  else writeFileSync(actionFile, text)
-  expect(() => refuseOutdated(['service.stop', 'my.look'])).toThrow(message)
-  expect(() => actions.get('my.look')?.prepare({ host: 'h' })).toThrow(message)
+const program = action.replace('first', 'second')
+const approval = '{ approve: { message: Go? } }, '
+
+test.each<[string, string | undefined, object, string, RegExp | undefined]>([
+  ['its program', program, {}, '', undefined],
+  ['its program, before an approval', program, {}, approval, /has another program/],
+  ['its program, under a policy', program, { policy: {} }, '', /has another program/],
+  ['its program, after a plan', program, { plan: {} }, '', /has another program/],
+  ['its texts', `# new\n${action.replaceAll(': d', ': e')}`, { policy: {} }, approval, undefined],
+  ['its effect', action.replace('read', 'change'), {}, '', /has another declaration/],
+  ['an output', action.replace('why:', 'how:'), {}, '', /has another declaration/],
+  ['a mistake', action.replace('read', 'raed'), {}, '', /look\.yaml has errors/],
+  ['its removal', undefined, {}, '', /which the worker on .* lacks/],
+])('an open run meets an edit of an action: %s', async (_, edited, context, before, refusal) => {
+  save('look.yaml', action)
+  const current = serveOwn([directory], new Map())
+  const text = `runbook: 1\nname: b\ntitle: B\nsteps: [${before}{ uses: my.look, with: { host: h } }]`
+  const compiled = compileRunbook({ file: 'b.yaml', text, catalogue: current().actions })
+  const pinned = compiled.ok && pinnedVersion({ program: compiled.value, ...context }, 'my.look')
+  if (!pinned) throw new Error(JSON.stringify(compiled))
+  if (edited === undefined) rmSync(join(directory, 'look.yaml'))
+  else save('look.yaml', edited)
+  const run = { id: 'r', key: 'k', runbook: 'b', hash: 'h' }
+  const request = { run, step: 's', with: { host: 'h' }, undo: false, pinned }
+  const inventory = async () => ({ file: '', hosts: {}, clusters: {} })
+  const found = await actionOrRefusal('my.look', current().actions, request, { inventory }, 1)
+  if (refusal) expect(() => found.prepare(request.with)).toThrow(refusal)
+  else expect(found).toBe(current().actions.get('my.look'))
 })

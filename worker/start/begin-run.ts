@@ -152,7 +152,6 @@ export async function withContext(
 ): Promise<LoadedRun> {
   const { attributes, heartbeatTimeoutMs, ui, recordUrl, consoleUrl } = parts
   refuseSecrets(loaded)
-  parts.refuseOutdated?.(Object.keys(loaded.program.actions))
   // The user who confirms a request becomes its requester.
   const requester = isRequest ? 'the requester' : person
   const unmet = [

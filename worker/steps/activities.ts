@@ -66,7 +66,8 @@ import { unpacked } from '../../workflows/run/packed.ts'
 import { recordEvidence } from '../record/put-on-record.ts'
 import type { WorkerParts } from '../parts.ts'
 import { outlastOutage } from '../../activities/engine/execute/outage.ts'
-import { recordOf } from '../../dsl/util/json.ts'
+import { cached } from '../../dsl/util/cached.ts'
+import { mapValues, recordOf } from '../../dsl/util/json.ts'
 import { outageIn } from '../../dsl/util/outage.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { withResponseTimeout } from '../monitoring/answer-within.ts'
@@ -82,19 +83,21 @@ export interface ActivityOptions extends WorkerParts {
   readonly hooks?: readonly AroundStep[]
 }
 
-/** Returns all of a worker's activities: one for each action in the catalogue, plus the engine's own. */
+/** Returns all of a worker's activities. Each call works with the custom actions as they are when it starts. */
 export function createActivities(options: ActivityOptions): object {
-  const actions = [...options.catalogue.keys()].map(
-    (name) => [name, (request: ActionRequest) => performStep(name, request, options)] as const,
+  const activitiesWith = cached((catalogue: WorkerParts['catalogue']) =>
+    activitiesOf({ ...options, catalogue }),
   )
-  return {
-    ...Object.fromEntries(actions),
-    ...openActivities(options),
-    ...gatedActivities(options),
-    // Temporal calls this for any other name: an action of a run that an earlier version started.
-    default: (request: ActionRequest) => performStep(Context.current().info.activityType, request, options),
-  }
+  const current = () => activitiesWith(options.readCatalogue())
+  return mapValues(current(), (_, name) => (input: never) => current()[name]?.(input))
 }
+
+const activitiesOf = (options: ActivityOptions): Readonly<Record<string, (input: never) => unknown>> => ({
+  ...openActivities(options),
+  ...gatedActivities(options),
+  // Temporal calls this for any other name. Each action is an activity of the same name.
+  default: (request: ActionRequest) => performStep(Context.current().info.activityType, request, options),
+})
 
 /** Returns the engine's activities that need no admission by the gate. None of them contacts a host. */
 function openActivities(options: ActivityOptions) {
@@ -249,7 +252,7 @@ async function notify(
 async function performStep(name: string, request: ActionRequest, options: ActivityOptions): Promise<Json> {
   const { catalogue, environment, gate, hooks = [] } = options
   const attempt = attemptOf(request, options)
-  const action = await actionOrRefusal(name, catalogue.get(name), request, environment, attempt.number)
+  const action = await actionOrRefusal(name, catalogue, request, environment, attempt.number)
   // Admission queries Temporal and the audit log, which can be slow.
   const admitted = await withRedaction(() =>
     withHeartbeat((_signal, show) =>

@@ -15,7 +15,7 @@ test.each([
   [2, 'unknown', /An earlier attempt at the step may have taken effect/],
 ])('attempt %i at a step whose action is gone ends as %s', async (number, kind, message) => {
   const request = { run: { id: 'r', key: 'k', runbook: 'b', hash: 'h' }, step: 's', with: {}, undo: false }
-  const action = await actionOrRefusal('gone.away', undefined, request, environment, number)
+  const action = await actionOrRefusal('gone.away', new Map(), request, environment, number)
   const attempt = { id: 'a', number, signal: new AbortController().signal, heartbeat: () => undefined }
   await expect(executeAction(action, request, environment, attempt)).rejects.toMatchObject({
     message: expect.stringMatching(message),

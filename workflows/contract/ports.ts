@@ -1,3 +1,4 @@
+import type { PinnedVersion } from '../../dsl/program/pinned-version.ts'
 import type { PollCondition } from '../../dsl/expression/poll.ts'
 import type { stepStatuses } from '../../dsl/program/shown-steps.ts'
 import type { Json, Values } from '../../dsl/util/json.ts'
@@ -198,6 +199,8 @@ export interface ActionRequest extends Partial<Omit<ActionCall, 'action'>> {
   readonly strictScripts?: true
   /** Set for a read whose result only a plan uses. */
   readonly isPlanned?: true
+  /** Set for a custom action. */
+  readonly pinned?: PinnedVersion
 }
 
 export interface RunIdentity {

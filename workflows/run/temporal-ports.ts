@@ -1,3 +1,4 @@
+import { pinnedVersion } from '../../dsl/program/pinned-version.ts'
 import { ActivityFailure } from '@temporalio/common'
 import {
   ActivityCancellationType,
@@ -36,6 +37,7 @@ import { pacer } from './pace.ts'
 import { policyPorts } from './policy-ports.ts'
 import { runCommandCheck, runPreflight } from './preflight-activity.ts'
 import { recordReload } from './reload-activities.ts'
+import { memoOf } from './run-memo.ts'
 import type { RunSession } from './run-session.ts'
 import { Turns } from './turns.ts'
 import type { Values } from '../../dsl/util/json.ts'
@@ -149,10 +151,11 @@ export class TemporalPorts implements Ports {
 
   async #call(call: ActionCall): Promise<Json> {
     const isRead = this.#loaded.program.actions[call.action]?.effect === 'read'
+    const pinned = pinnedVersion({ ...this.#loaded, requestedHash: memoOf().hash }, call.action)
     const schedule = (): Promise<Json> =>
       scheduleActivity(
         call.action,
-        [activityRequest(this.#session.identity, call, this.#loaded)],
+        [{ ...activityRequest(this.#session.identity, call, this.#loaded), ...(pinned && { pinned }) }],
         this.#activity(call, isRead),
       )
     const tracked = this.#session.members.track(call)

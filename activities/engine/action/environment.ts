@@ -26,8 +26,8 @@ export interface Environment extends SystemPools {
   hosts(inventory: Inventory): Hosts
   readonly connections: readonly SystemConnections[]
   readonly http: SendHttp
-  /** Cluster kinds by name. For a custom kind, each call rereads the file. Throws `InputError`. */
-  readonly kinds: ReadonlyMap<string, () => ClusterKind>
+  /** Returns the current cluster kinds by name. A kind whose file is invalid throws `InputError`. */
+  readonly kinds: () => ReadonlyMap<string, () => ClusterKind>
   /** Closes all connections. */
   close(): Promise<void>
 }

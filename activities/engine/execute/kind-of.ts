@@ -12,9 +12,9 @@ export function kindOf(
   name: string,
 ): ClusterKind {
   const { kind = defaultKind } = clusterNamed(inventory, name)
-  const found = kinds.get(kind)?.()
+  const found = kinds().get(kind)?.()
   if (found) return found
-  const known = [...kinds.keys()].join(', ')
+  const known = [...kinds().keys()].join(', ')
   throw new InputError(
     `${name} has kind ${kind}, which is unknown to this worker. Known kinds: ${known}. Add the file that defines the kind to QUORATE_ACTIONS.`,
   )

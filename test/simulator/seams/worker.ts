@@ -106,7 +106,7 @@ const environment: Environment = {
   etcd: simulatedPool,
   connections: [etcdConnections(simulatedPool)],
   http: () => outsideModel('HTTP'),
-  kinds: new Map([['etcd', () => etcdPlugin.kind ?? outsideModel('a kind')]]),
+  kinds: () => new Map([['etcd', () => etcdPlugin.kind ?? outsideModel('a kind')]]),
   close: async () => undefined,
 }
 

@@ -66,7 +66,7 @@ async function act(
     connections: [
       etcdConnections({ cluster: (cluster) => pool.cluster(cluster, observe), close: () => undefined }),
     ],
-    kinds: new Map([['etcd', () => etcdKind]]),
+    kinds: () => new Map([['etcd', () => etcdKind]]),
     http: async () => {
       throw new Error('nothing is to be sent')
     },
