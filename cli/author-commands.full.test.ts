@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { quorate as inProcess } from '../test/support/command.ts'
@@ -55,6 +55,22 @@ test('an action that was just begun is sound, and so is the runbook that uses it
   expect((await quorate('new', 'action', 'space', '--out', out)).out).toMatch(
     /"space" is not a valid name for an action/,
   )
+})
+
+test('`quorate init` keeps every file that exists, and writes nothing past an obstacle', async () => {
+  const init = async () => JSON.parse((await quorate('init', at('repository'), '--json')).out)
+  const [runbook, test] = (await init()).written
+  writeFileSync(runbook, 'mine')
+  rmSync(test)
+  rmSync(at('repository', 'README.md'))
+  expect(await init()).toEqual({
+    written: [at('repository', 'README.md')],
+    kept: expect.arrayContaining([runbook]),
+  })
+  expect(readFileSync(runbook, 'utf8')).toBe('mine')
+  writeFileSync(at('.github'), '')
+  expect(await quorate('init', directory)).toMatchObject({ code: 2 })
+  expect(existsSync(at('runbooks'))).toBe(false)
 })
 
 describe('a runbook that was just begun', () => {

@@ -130,8 +130,9 @@ test.each([
 test('help and version are JSON where that is asked for', async () => {
   const help = await quorate(['help', 'inventory', '--json'])
   expect(JSON.parse(help.out)).toEqual(
-    ['inventory discover', 'inventory check', 'inventory diff', 'inventory forget'].map((name) =>
-      expect.objectContaining({ name, flags: expect.objectContaining({ json: expect.anything() }) }),
+    ['inventory discover', 'inventory import', 'inventory check', 'inventory diff', 'inventory forget'].map(
+      (name) =>
+        expect.objectContaining({ name, flags: expect.objectContaining({ json: expect.anything() }) }),
     ),
   )
   const version = await quorate(['version', '--json'])

@@ -30,7 +30,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 test.each([
   ['ru', ['runbooks', 'run', 'runs']],
   ['audit l', ['list']],
-  ['help inventory ', ['discover', 'check', 'diff', 'forget']],
+  ['help inventory ', ['discover', 'import', 'check', 'diff', 'forget']],
   ['run etcd-mig', ['etcd-migrate-cluster', 'etcd-migrate-node']],
   ['plan etcd-backup -c ', ['prod']],
   ['run etcd-backup --rea', ['--reason']],

@@ -9,6 +9,7 @@ introduction: |-
 
 internal:
   - QUORATE_LAB # identifies a lab's processes
+  - QUORATE_PACKAGE # read only by the CI job that `quorate init` writes
   - QUORATE_SLACK_API # points the bot at the tests' mock of Slack
   - QUORATE_SSH_PASSPHRASE # set by Quorate for its SSH_ASKPASS helper
 

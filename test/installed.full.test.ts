@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import { parse } from 'yaml'
 import { prune } from '../scripts/prune.mjs'
 import { packageRoot } from '../lab/layout.ts'
 import { campaignTest } from './support/breadth.ts'
@@ -141,6 +142,30 @@ describe('the unpacked package', () => {
     expect((await quorate('test', 'mine.test.yaml')).stdout).toMatch(/passed/)
   })
 
+  test.each(['github', 'gitlab'] as const)('starts a repository whose %s job passes', async (ci) => {
+    const place = join(folder, ci)
+    await quorate('init', place, '--ci', ci)
+    await quorate('new', 'action', 'node.space', '--out', join(place, 'runbooks'))
+    await quorate('inventory', 'import', ansibleSample, '--out', join(place, 'inventory.yaml'))
+    for (const file of ['restart-follower.yaml', 'node.space.yaml']) {
+      const [, schema = ''] = /\$schema=(\S+)/.exec(readFileSync(join(place, 'runbooks', file), 'utf8')) ?? []
+      expect([schema.split('/', 2), existsSync(join(place, 'runbooks', schema))]).toEqual([
+        ['..', '.quorate-schemas'],
+        true,
+      ])
+    }
+    const script = ciScript(place, ci)
+    await expect(runJob(script, place, 'quorate')).rejects.toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('.tgz'),
+    })
+    // The campaign runs the installation too.
+    mkdirSync(join(place, 'bin'))
+    symlinkSync(at('quorate/cli/bootstrap.mjs'), join(place, 'bin/quorate'))
+    const { stdout } = await runJob(script.replace(/^npm install.*/m, ''), place, packed.filename)
+    expect(stdout).toMatch(/inventory.yaml is valid[^]*6 passed, 0 failed\n$/)
+  })
+
   test('exports its client', async () => {
     const code = `console.log(Object.keys(await import('quorate/client')).join())`
     const { stdout } = await run(process.execPath, ['--input-type=module', '-e', code], folder)
@@ -165,6 +190,39 @@ describe('the unpacked package', () => {
     expect(statSync(bundle).mtimeMs).toBe(1_000_000)
   })
 })
+
+const ansibleSample = join(root, 'cli/ansible/samples/list.txt')
+
+function ciScript(place: string, ci: 'github' | 'gitlab'): string {
+  const read = (file: string) => parse(readFileSync(join(place, file), 'utf8'))
+  return ci === 'github'
+    ? read('.github/workflows/runbooks.yaml').jobs.runbooks.steps.at(-1).run
+    : read('.gitlab-ci.yml').runbooks.script.join('\n')
+}
+
+/** Runs a CI job's script. npm installs into `place`. */
+function runJob(script: string, place: string, file: string) {
+  const variables = [
+    `PATH=${place}/bin:${process.env['PATH']}`,
+    `npm_config_prefix=${place}`,
+    `QUORATE_PACKAGE=${file}`,
+  ]
+  return run('env', [...variables, 'bash', '-ec', script], place)
+}
+
+campaignTest(
+  'the job of a new repository installs Quorate and passes',
+  async () => {
+    const place = join(folder, 'new-repository')
+    await run(process.execPath, [join(root, 'cli/bootstrap.mjs'), 'init', place], folder)
+    const { stdout } = await runJob(ciScript(place, 'github'), place, join(folder, packed.filename))
+    expect([stdout, existsSync(join(place, 'bin/quorate'))]).toEqual([
+      expect.stringMatching(/4 passed, 0 failed/),
+      true,
+    ])
+  },
+  10 * 60_000,
+)
 
 describe('`quorate demo` runs after an installation by npm', () => {
   const sources = {

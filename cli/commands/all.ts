@@ -13,6 +13,8 @@ import { fleet } from './fleet.ts'
 import { helpCommand } from './help.ts'
 import { inventoryDiff, inventoryForget } from './inventory-changes.ts'
 import { inventoryCheck } from './inventory-check.ts'
+import { inventoryImport } from './inventory-import.ts'
+import { init } from './init.ts'
 import { labHosts } from './lab/hosts.ts'
 import { link } from './link.ts'
 import { key } from './key.ts'
@@ -46,6 +48,7 @@ export const commands: readonly ResolvedCommand[] = [
   worker,
   withInventoryCheck(serve),
   withInventoryCheck(doctor, 'lists'),
+  init,
   newCommand,
   lint,
   test,
@@ -72,6 +75,7 @@ export const commands: readonly ResolvedCommand[] = [
   ...auditCommands.map((command) => orLocal('lists', command)),
   orLocal('continues', cancel),
   ...Object.values(cliPlugins).flatMap((plugin) => plugin.commands ?? []),
+  inventoryImport,
   inventoryCheck,
   orLocal('lists', inventoryDiff),
   orLocal('lists', inventoryForget, 'continues'),

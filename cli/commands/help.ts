@@ -88,7 +88,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   Stop: ['pause', 'resume', 'cancel'],
   Repeat: ['schedule', 'schedules', 'unschedule'],
   'Look back': ['audit', 'backups'],
-  Write: ['new', 'lint', 'test', 'eval', 'actions', 'schema'],
+  Write: ['init', 'new', 'lint', 'test', 'eval', 'actions', 'schema'],
   'Set up': ['inventory', 'install', 'worker', 'doctor', 'policy', 'key'],
   Connect: ['chatops', 'alerts', 'mcp'],
   Help: ['docs', 'help', 'version', 'completion'],

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import type { z } from 'zod'
 import { alignedLines } from '../../dsl/util/text.ts'
 import { type Command, UsageError } from '../command.ts'
@@ -38,19 +38,16 @@ Existing files are never overwritten.`,
       throw new UsageError(
         `${existing} already exists. Choose another name, or another directory with --out. Nothing was written.`,
       )
-    const { packageRoot } = await import('../../activities/common/package-root.ts')
+    const { schemasFor, withSchema } = await import('../files/editor-schemas.ts')
     makeDirectory(directory)
-    for (const { name, schema, text } of files) {
-      // This comment tells editors which schema the file uses.
-      const hint = `# yaml-language-server: $schema=${relative(directory, join(packageRoot(), 'docs', `${schema}.schema.json`))}`
-      createFile(join(directory, name), `${hint}${text}`)
-    }
+    for (const file of files)
+      createFile(join(directory, file.name), withSchema(file, directory, schemasFor(directory)))
     const next = nextLines(written, directory, second !== undefined)
     print({ written }, [`Created ${listed(written)}. Next steps:`, ...next].join('\n'))
   },
 }
 
-async function runbookFiles(name: string, title = 'Restart one follower') {
+export async function runbookFiles(name: string, title = 'Restart one follower') {
   const { runbookSchema } = await import('../../dsl/compile/runbook-schema.ts')
   refuseName('a runbook', name, runbookSchema.shape.name)
   return own(cliPlugins, defaultKind)?.starter?.(name, title) ?? []

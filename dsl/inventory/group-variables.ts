@@ -1,7 +1,6 @@
 import { canonicalText } from '../util/canonical.ts'
 import type { Values } from '../util/json.ts'
 import { listed } from '../util/near.ts'
-import type { GroupSource } from './inventory-schema.ts'
 
 /** Decides each host's variables: its own come first, then those of its groups, then the defaults. */
 
@@ -9,10 +8,17 @@ interface WithVariables {
   readonly vars?: Values | undefined
 }
 
+type Group =
+  | string[]
+  | (WithVariables & {
+      readonly hosts: readonly string[]
+      readonly overrides?: readonly string[] | undefined
+    })
+
 interface VariableSources {
   readonly defaults?: WithVariables
   readonly hosts: Readonly<Record<string, WithVariables>>
-  readonly groups: Readonly<Record<string, GroupSource>>
+  readonly groups: Readonly<Record<string, Group>>
 }
 
 /** A variable that the groups of a host set to different values, with nothing to decide between them. */
@@ -36,8 +42,7 @@ interface Setting {
   readonly text: string
 }
 
-export const hostsOfGroup = (group: GroupSource): readonly string[] =>
-  Array.isArray(group) ? group : group.hosts
+export const hostsOfGroup = (group: Group): readonly string[] => (Array.isArray(group) ? group : group.hosts)
 
 export function hostVariables({ defaults, hosts, groups }: VariableSources): HostVariables {
   const settings = settingsByHost(groups)

@@ -3,7 +3,7 @@ import { problemAt, type Range, type Source } from './source.ts'
 
 /** Limits that are checked before parsing, because a file that exceeds them could crash the parser. */
 
-const maxBytes = 256 * 1024
+export const maxYamlBytes = 256 * 1024
 export const maxDepth = 64
 /** Higher than `maxDepth`, because the check before parsing also counts brackets inside strings and comments. */
 const maxDepthBeforeParsing = 256
@@ -15,10 +15,10 @@ export function limitExceeded(source: Source): Problem | undefined {
 
 export function tooBig(source: Source): Problem | undefined {
   // A UTF-16 code unit takes at most three bytes in UTF-8.
-  if (source.text.length * 3 <= maxBytes) return undefined
+  if (source.text.length * 3 <= maxYamlBytes) return undefined
   const bytes = utf8Length(source.text)
-  if (bytes <= maxBytes) return undefined
-  const message = `The file is larger than the limit of ${maxBytes} bytes (256 KiB).`
+  if (bytes <= maxYamlBytes) return undefined
+  const message = `The file is larger than the limit of ${maxYamlBytes} bytes (256 KiB).`
   return problemAt(source, { start: 0, end: 1 }, { code: 'FILE_TOO_BIG', message })
 }
 

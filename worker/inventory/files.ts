@@ -12,7 +12,8 @@ export interface ReadFile {
   readonly stats: Stats | undefined
 }
 
-const [maxFiles, maxBytes] = [5000, 8 * 1024 * 1024]
+const maxFiles = 5000
+export const maxInventoryBytes = 8 * 1024 * 1024
 
 /** Some file systems store timestamps with two-second resolution. */
 const settledAfterMs = 2500
@@ -43,9 +44,9 @@ export function readChanged(
   // Every step calls this, and the async API is several times slower.
   const found = files.map((file) => [file, statSync(file)] as const)
   const bytes = found.reduce((sum, [, { size }]) => sum + size, 0)
-  if (files.length > 1 && bytes > maxBytes)
+  if (files.length > 1 && bytes > maxInventoryBytes)
     throw new InputError(
-      `The inventory files total ${bytes} bytes; the limit is ${maxBytes} (8 MiB). Move settings into "defaults", or move some clusters to workers with a separate inventory and task queue.`,
+      `The inventory files total ${bytes} bytes; the limit is ${maxInventoryBytes} (8 MiB). Move settings into "defaults", or move some clusters to workers with a separate inventory and task queue.`,
     )
   return new Map(
     found.map(([file, stats]): [string, ReadFile] => {
