@@ -4,10 +4,11 @@ import { NoSuchRun, unlessNotFound } from '../client/errors.ts'
 import type { Program } from '../dsl/program/program.ts'
 import { runOptionsKey } from '../dsl/program/run-options.ts'
 import { type Json, mapIn, type Values } from '../dsl/util/json.ts'
+import type { RunStatus } from '../workflows/contract/run-api.ts'
 import { type Invocation, NotInAuditLog, UsageError } from './command.ts'
 import { findRecorded, hasRecord, withRecord } from './record.ts'
 
-/** What an active or finished run was started with. */
+/** What an active or finished run was started with, or has reloaded. */
 export interface PastRun {
   readonly id: string
   readonly runbook: string
@@ -60,8 +61,18 @@ async function readFromHistory(connection: TemporalConnection, id: string): Prom
   if (events[0] === undefined) return undefined
   const { loadedIn, requestIn } = await import('../audit/collect/read-history.ts')
   const { program, inputs = withoutOptions(requestIn(events[0]).inputs) } = loadedIn(events)?.run ?? {}
+  const isContinued = found.runId !== execution.runId
+  const reloaded = isContinued ? await readReloaded(connection, id) : undefined
   const overrides = [found.memo?.['override']].flat().filter((guard) => typeof guard === 'string')
-  return { id, runbook, inputs, overrides, ...(program && { program }) }
+  return { id, runbook, inputs, overrides, ...(program && { program }), ...reloaded }
+}
+
+/** Only a worker knows whether a run that has continued as new has a corrected runbook. */
+async function readReloaded(connection: TemporalConnection, id: string) {
+  const { queryRun } = await import('../client/query.ts')
+  const status = await queryRun<RunStatus>(connection, id, 'status', 10_000)
+  const program = status?.reloadedAt && (await queryRun<Program>(connection, id, 'program', 10_000))
+  return status && program ? { program, inputs: status.inputs } : undefined
 }
 
 /** The gRPC status code NOT_FOUND. */
@@ -69,15 +80,16 @@ const isGone = (error: unknown): boolean => error instanceof Error && 'code' in 
 
 async function readFromAuditLog(store: Archive, text: string): Promise<PastRun> {
   const { run, workflow: id, began } = await findRecorded(store, text)
-  const events = await store.eventsNamed(run, ['run.admitted', 'run.refused'])
+  const events = await store.eventsNamed(run, ['run.admitted', 'run.refused', 'run.reloaded'])
+  const latest = events.findLast((event) => event.name === 'run.reloaded')?.data ?? began
   const admitted = events.find((event) => event.name === 'run.admitted')?.data
   const start = began ?? events.find((event) => event.name === 'run.refused')?.data
   if (start === undefined) throw new NotInAuditLog(`The audit log does not have the inputs of run ${id}.`)
   if (admitted && admitted.kind !== 'run') throw notARun(id)
   const runbook = requireRunbook(id, start.runbook)
   const { readRecordedProgram } = await import('../audit/record/admitted-request.ts')
-  const program = began && (await readRecordedProgram(store, began.program))
-  const inputs = withoutOptions(start.inputs)
+  const program = latest && (await readRecordedProgram(store, latest.program))
+  const inputs = withoutOptions((latest ?? start).inputs)
   return { id, runbook, inputs, overrides: admitted?.overrides ?? [], ...(program && { program }) }
 }
 

@@ -36,7 +36,8 @@ export async function reviewReload(
     )
     return exitCodes.waiting
   }
-  if (!flags.on('json')) terminal.out(writeLines(questionView(waiting).lead, options).join('\n'))
+  const { lead, evidence } = questionView(waiting)
+  if (!flags.on('json')) terminal.out(writeLines(evidence.length > 0 ? evidence : lead, options).join('\n'))
   const isConfirmed = flags.on('yes') || (await askToConfirm(terminal, 'Go on with these changes?'))
   const { by, door, comment } = argument
   const answer = { ...boundTo(run.status), ...defined({ by, door, comment }) }

@@ -56,6 +56,11 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     'the policy permits "approve" by ben (verified), for an outage of prod, with EMERGENCY ACCESS',
   ],
   ['run.cancelAsked', { entry: {} }, 'an unknown user cancelled the run'],
+  [
+    'run.reloaded',
+    { ask: 2, by: 'ada', hash: 'cd'.repeat(32), program: '', inputs: {}, difference: [] },
+    'ada (unverified) reloaded the runbook, and the run goes on with program cdcdcdcdcdcd',
+  ],
   ['run.planned', { plan: 'ab'.repeat(32), fingerprint: {} }, 'the run is executing plan abababababab'],
   ['run.measured', { availability: {} }, `the cluster's availability was measured`],
   ['recovery.decided', { decision: {} }, 'the source and the loss of the recovery were determined'],

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
+import { readPastRun } from '../../cli/past-run.ts'
 import { listRuns } from '../../client/run.ts'
 import { failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { campaignTest } from '../support/breadth.ts'
@@ -97,6 +98,7 @@ test('a corrected runbook goes on from the failed step, and the earlier steps ke
   await quorate('rollback', run.id)
   expect(await quorate('watch', run.id)).toMatchObject({ code: 1 })
   expect(traced()).toEqual(['one', 'two', 'un-two', 'un-one'])
+  expect((await readPastRun(run.id, world.connection, world)).program?.steps).toHaveLength(3)
   const events = await recordedEvents(recordOf(world), run.id)
   const hashes = [...ofName(events, 'run.began'), ...ofName(events, 'run.reloaded')].map(
     ({ data }) => data.hash,

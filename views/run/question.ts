@@ -98,11 +98,7 @@ function approvalText({ note }: Waiting, { brief, message, markdown, edit }: App
   // The Markdown of a long question is truncated earlier than its plain message.
   const whole = markdown === '' || markdown.endsWith('…') ? textLines(message) : markdownLines(markdown)
   const noted = note === undefined ? [] : [toned('warn', note)]
-  if (edit)
-    return {
-      lead: [...whole, { kind: 'block', spans: [edit.difference.join('\n')] }, ...noted],
-      evidence: [],
-    }
+  if (edit) return editText(whole, edit.difference)
   if (brief !== undefined) return { lead: [...markdownLines(brief), ...noted], evidence: whole }
   const more = message.length - longestLead
   if (more <= 0) return { lead: [...whole, ...noted], evidence: [] }
@@ -113,6 +109,17 @@ function approvalText({ note }: Waiting, { brief, message, markdown, edit }: App
 }
 
 const longestLead = 4000
+
+/** Chat cuts long messages, so the lead says what it leaves out. */
+function editText(intro: readonly Line[], difference: readonly string[]): QuestionText {
+  const block = (lines: readonly string[]): Line => ({ kind: 'block', spans: [lines.join('\n')] })
+  let size = 0
+  const start = difference.filter((line) => (size += line.length + 1) <= longestLead / 2)
+  const more = difference.length - start.length
+  if (more === 0) return { lead: [...intro, block(difference)], evidence: [] }
+  const rest = `${countOf(more, 'more line')} not shown. Read the whole difference in the console's details, or with \`quorate show\`.`
+  return { lead: [...intro, block(start), toned('warn', rest)], evidence: [...intro, block(difference)] }
+}
 
 /** Puts the request before a question, and the remaining changes of the run after its details. */
 function withRequest({ requested, upcoming = [] }: Waiting, { lead, evidence }: QuestionText): QuestionText {

@@ -6,9 +6,12 @@ import type { Program, Step } from '../../dsl/program/program.ts'
 import { fates, inputs, programs, RandomWorld, wills } from '../../test/replay/random-programs.ts'
 import { type Script, ScriptedWorld } from '../../test/replay/scripted-world.ts'
 import { draws, fc } from '../../test/support/properties.ts'
-import type { RunState } from '../../workflows/contract/ports.ts'
+import type { Reload, RunState, Waiting } from '../../workflows/contract/ports.ts'
 import { interpret } from '../../workflows/interpreter/interpreter.ts'
 import { keyOfPath } from '../../workflows/interpreter/step-context.ts'
+import { questionView } from '../../views/run/question.ts'
+import { lineText } from '../../views/run/lines.ts'
+import { reloadQuestion } from '../../workflows/interpreter/reload.ts'
 import { carryOver } from './carry-over.ts'
 import { differenceOf } from './difference.ts'
 import { retrace } from './retrace.ts'
@@ -146,6 +149,16 @@ test('the difference names the step, and ignores comments and positions', () => 
     '    - uses: host.run.change',
     '      with:',
   ])
+})
+
+test('a long difference says what the question leaves out, and the details have all of it', () => {
+  const difference = Array.from({ length: 300 }, (_, at) => `+ line ${at}`)
+  const failed = { failure: { step: 's', summary: 'deploy' } } as Waiting
+  const reload = { difference, warnings: [] as string[] } as unknown as Reload
+  const asked = reloadQuestion(failed, { kind: 'retry', by: 'ada', reason: '' }, reload, { sinceMs: 0 })
+  const { lead, evidence } = questionView(asked)
+  expect(lead.map(lineText).at(-1)).toMatch(/^109 more lines not shown/)
+  expect(evidence.map(lineText).at(-1)).toBe(difference.join('\n'))
 })
 
 const edited = (key: string) => {

@@ -124,8 +124,10 @@ function nameOf({ program }: Traced, { step, values, context }: Visit): string {
   return `"${summaryOf(step, program.actions, values)}"${rounds} (${file}:${line})`
 }
 
-const callOf = (step: Step, values: Values): string =>
-  step.kind === 'uses' ? canonicalText([step.uses, asWritten(step.with, values)]) : step.kind
+const callOf = ({ program }: Traced, step: Step, values: Values): string =>
+  step.kind === 'uses'
+    ? canonicalText([step.uses, program.actions[step.uses]?.version, asWritten(step.with, values)])
+    : step.kind
 
 const parentOf = (key: string): string => key.slice(0, key.lastIndexOf('/') + 1)
 
@@ -137,7 +139,7 @@ function successorOf(visit: Visit, { before, after, state }: Comparison) {
     (one) => parentOf(one.key) === parentOf(step.key) && after.trace.get(pathOf(one))?.state !== 'finished',
   )
   const isSame = (one: Step) =>
-    callOf(one, after.trace.get(context.path)?.values ?? values) === callOf(step, values)
+    callOf(after, one, after.trace.get(context.path)?.values ?? values) === callOf(before, step, values)
   const isNamed = ({ name }: Step) =>
     step.name !== undefined && canonicalText([asWritten(name)]) === canonicalText([asWritten(step.name)])
   const inPlace = siblings.find(({ key }) => key === step.key)

@@ -47,13 +47,22 @@ export async function prepareReload(request: ReloadRequest, parts: WorkerParts):
   const carried = carryOver({ before: old, after: now, state, mayEditUndo })
   const { requirements, target, approval } = await reloadTerms(after, old.trace, inventory, parts)
   return {
-    ...carried,
+    state: carried.state,
+    warnings: [...carried.warnings, ...editedActions(before.program, after.program)],
     loaded: { ...after, ...defined({ requirements, target }), reloadedAt: (state.asks ?? 0) + 1 },
     digest: digestOfVersion(after),
     difference,
     ...defined({ approval }),
   }
 }
+
+/** A program has only the digests of custom actions, so the difference cannot show their scripts. */
+const editedActions = (before: Program, after: Program): readonly string[] =>
+  Object.values(after.actions).flatMap(({ name, version }) =>
+    version === undefined || version.program === own(before.actions, name)?.version?.program
+      ? []
+      : `The script of the custom action ${name} is ${name in before.actions ? 'edited' : 'new to this run'}, and is not shown here. Review its file.`,
+  )
 
 export const digestOfVersion = ({ program, inputs, inventory }: Version): string =>
   digestOf({ program, inputs, inventory })

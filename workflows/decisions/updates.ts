@@ -232,7 +232,7 @@ const editedText =
   'The runbook has been edited, but the run retries the version that it has loaded. If the step fails again, use `quorate retry --reload`.'
 
 const notReloaded = (why: string): string =>
-  `The runbook was not reloaded, and the run is still waiting. ${why.replace(/ ?Nothing was changed\./, '')}`
+  `The runbook was not reloaded, and the run is still waiting. ${why}`
 
 /** Formats a validated value for display. */
 function valueFor(waiting: Waiting | undefined, value: Json | undefined): string | undefined {

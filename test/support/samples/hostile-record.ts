@@ -96,6 +96,8 @@ function otherEvents(): readonly AuditEvent[] {
     failure: 'f',
     held: 1,
     plan: 'p',
+    hash: 'h',
+    difference: ['- a', '+ b'],
     fingerprint: {},
     output: { a: 'b' },
     asked: {},
