@@ -161,3 +161,12 @@ test('a change that prints over 1 MiB succeeds with its text marked as cut, but 
   await expect(change({ run, returns: 'lines' })).rejects.toThrow('larger than 1 MiB')
   await expect(change({ run: `${run}; exit 3` })).rejects.toThrow(/code 3\. Output: [^]*300000/)
 })
+
+test('colours inside a secret do not let it into a result or a message', async () => {
+  process.env['COLOURED_SECRET'] = 's3cretV4lue'
+  const [run, secrets] = ['echo "$T" | grep --color=always V4l', { T: 'env:COLOURED_SECRET' }]
+  expect(await read({ run, secrets })).toMatchObject({
+    returned: expect.stringMatching(/^‹redacted [^›]*›$/),
+  })
+  await expect(change({ run: `${run} >&2; exit 7`, secrets })).rejects.toThrow(/Output: ‹redacted [^›]*›\n/)
+})

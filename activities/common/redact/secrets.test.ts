@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
 import { encodedForms } from './encodings.ts'
 import { withRedaction } from './leaving.ts'
-import { createSecrets, secrets as own } from './secrets.ts'
+import { createSecrets, redactedEnd, secrets as own } from './secrets.ts'
 
 const canary = 'c4n4ry/\'"+ü% x'
 const knowing = (value = canary) => {
@@ -225,5 +225,29 @@ test('leaving redacts an error and its causes, and keeps its class', async () =>
   expect(`${error.stack} ${cause.stack}`).not.toContain('leaving-canary-1')
   expect(await withRedaction(async () => ({ a: ['leaving-canary-1'] }))).toEqual({
     a: ['‹redacted of this test›'],
+  })
+})
+
+describe('escape sequences', () => {
+  test.each([
+    ['grep', '\u001b[01;31m\u001b[K', '\u001b[m\u001b[K'],
+    ['tput', '\u001b[38:5:1m', '\u001b(B\u001b[m\u000f'],
+    ['a link', '\u001b]8;;file:///a\u0007', '\u001b]8;;\u001b\\'],
+    ['the cursor', '\u001b[?25l', '\u009b0C'],
+    ['JSON', String.raw`\u001b[31m`, String.raw`\u001b[0m`],
+  ])('of %s hide no secret, and stay in other text', (_name, on, off) => {
+    const secrets = knowing('s3cretV4lue')
+    const text = `a s3cret${on}V4l${off}ue b`
+    expect([secrets.text(text), secrets.known(text), secrets.byLine().text(text)]).toEqual(
+      Array(3).fill(`a ${gone} b`),
+    )
+    expect(secrets.json({ returned: [text] })).toEqual({ returned: [`a ${gone} b`] })
+    expect(secrets.text(`password=ab${on}cd${off}ef`)).toBe('password=‹redacted password›')
+    expect(secrets.including([['PIN', '4711']]).text(`4${on}71${off}1`)).toBe('‹redacted PIN›')
+    expect(secrets.text(`${on}other${off}`)).toBe(`${on}other${off}`)
+  })
+
+  test('a message has no colours', () => {
+    expect(redactedEnd('\u001b[31mfailed\u001b[0m\n', 100)).toBe('failed')
   })
 })

@@ -1,5 +1,6 @@
 import type { Json } from '../../../dsl/program/program.ts'
 import { encodedForms, leastLength } from './encodings.ts'
+import { acrossEscapes, withoutColours } from './escapes.ts'
 import { marker, redactArgv, redactJson, redactShapes } from '../../../dsl/util/secret-shapes.ts'
 
 /** Secrets as pairs of name and value. */
@@ -11,11 +12,6 @@ export interface SecretFilter {
   /** Redacts all strings in a value. Field names are redacted only with `keys`, because programs may depend on them. */
   json<Value extends Json | object>(value: Value, keys?: 'keys'): Value
 }
-
-const redactorOf = (text: SecretFilter['text']): SecretFilter => ({
-  text,
-  json: (value, keys) => redactJson(value, text, keys === 'keys'),
-})
 
 /** Creates a redactor for known secrets and for text that looks like a secret. */
 export function createSecrets() {
@@ -29,10 +25,16 @@ export function createSecrets() {
       .flatMap(([known, called]) => encodedForms(known).map((text) => ({ text, mark: marker(called) })))
       .toSorted((a, b) => b.text.length - a.text.length)
   }
+  const exact = (text: string): string => replaced(text, needles)
   /** Redacts only known secrets. */
-  const known = (text: string): string => replaced(text, needles)
+  const known = (text: string): string => acrossEscapes(text, exact, exact)
+  const redactorOf = (redact: SecretFilter['text']): SecretFilter => {
+    const text: SecretFilter['text'] = (given, cut) =>
+      acrossEscapes(given, (form) => redact(form, cut), exact)
+    return { text, json: (value, keys) => redactJson(value, text, keys === 'keys') }
+  }
   const text = (given: string, cut = false): string => {
-    const whole = redactShapes(known(given))
+    const whole = redactShapes(exact(given))
     return cut ? withoutCutSecrets(whole, needles) : whole
   }
   return {
@@ -77,7 +79,7 @@ export const secrets = createSecrets()
  * hard to detect.
  */
 export const redactedEnd = (text: string, length: number): string =>
-  secrets.text(text.trim(), true).slice(-length)
+  withoutColours(secrets.text(text.trim(), true)).slice(-length)
 
 interface Needle {
   readonly text: string

@@ -1,4 +1,5 @@
 import { privateKeyBegin, privateKeyEnd, marker, redactShapes } from '../../../dsl/util/secret-shapes.ts'
+import { withoutColours } from '../../common/redact/escapes.ts'
 import type { SecretFilter } from '../../common/redact/secrets.ts'
 
 /** A redacted line. `from` and `size` give the bytes that it had in its stream, with its line break. */
@@ -75,7 +76,7 @@ export class OutputLines {
     }
     this.#skips = undefined
     const isLong = raw.length > longestLine
-    const text = Buffer.from(raw.slice(0, longestLine), 'latin1').toString().replace(colours, '')
+    const text = withoutColours(Buffer.from(raw.slice(0, longestLine), 'latin1').toString())
     return [{ from, size: isLong ? longestLine : size, text: this.#redacted(text, isLong || mayBeCut) }]
   }
 
@@ -101,7 +102,3 @@ function afterCutKey(text: string): number {
   const [first] = text.matchAll(keyEdges)
   return first?.[0].startsWith('-----END') ? first.index : 0
 }
-
-/** Colours are removed first, because `grep --color` can put them inside a secret. */
-// oxlint-disable-next-line no-control-regex -- escape sequences start with a control character
-const colours = /\u001b\[[0-9;]*[mK]/g
