@@ -10,8 +10,9 @@ import { shellScript, inShell } from '../../common/shell-script.ts'
  *   WORKDIR/jobs/KEY/N/         the directory of try N; the process that creates it runs the command
  *     job.json                  the request, with long words shortened; the audit log has them in full
  *     pid                       `PID STAMP` of the runner; the stamp detects a reused PID
- *     stdin, out, err           the streams; the waiter truncates long outputs, and first writes the number of
- *                               bytes dropped so far to out.cut or err.cut
+ *     stdin, out, err           the streams; the waiter turns the middle of a long output into a hole
+ *     out.hole, err.hole        the position at which that hole ends
+ *     out.cut, err.cut          on a host without holes, the number of bytes dropped from the start
  *     code                      `CODE CLAIMED ENDED` (times in seconds since 1970), renamed into place at the end; its
  *                               disk space is reserved at the start, because the command may fill the disk
  *     reported                  the failure was reported to the caller: the next call starts try N+1

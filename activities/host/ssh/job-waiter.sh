@@ -49,7 +49,9 @@ identify() {
 measure() {
   base=0
   [ ! -s "$dir/$1.cut" ] || read -r base <"$dir/$1.cut"
-  end=$((base + $(wc -c <"$dir/$1")))
+  # The wc of BusyBox reads the whole file.
+  if [ -e "$dir/$1.hole" ] && end=$(stat -c %s "$dir/$1" 2>/dev/null); then :; else end=$(wc -c <"$dir/$1"); fi
+  end=$((base + end))
 }
 # Copies $3 bytes of the stream $1, from the position $2. On a full disk the copy fails.
 copy() { tail -c "+$(($2 - base + 1))" "$dir/$1" 2>/dev/null | head -c "$3" 2>/dev/null >"$view"; }
@@ -60,14 +62,35 @@ follow() {
   [ "$next" -lt "$mib" ] || next=$((end - next > 65536 ? end - 65536 : next))
   size=$((next < mib && end > mib ? mib - next : end - next))
   [ "$size" -gt 0 ] && copy "$1" "$next" "$size" || return 0
+  # Another waiter may have made a hole there meanwhile.
+  hole=0
+  [ ! -s "$dir/$1.hole" ] || read -r hole <"$dir/$1.hole"
+  [ "$next" -lt "$mib" ] || [ "$next" -ge "${hole:-0}" ] || return 0
   size=$(($(wc -c <"$view")))
   echo "$1 $size $next"
   cat "$view"
   next=$((next + size))
 }
+# Frees the middle of the stream $1. A hole moves no byte, whereas truncation loses whatever the job writes meanwhile.
+# Source: fallocate(1) of util-linux. BusyBox, macOS and some file systems cannot make holes.
+punch() {
+  [ "$base" -eq 0 ] || return 1
+  { echo $((end - 2 * mib)) >"$dir/$1.hole"; } 2>/dev/null
+  fallocate -p -o "$mib" -l $((end - 3 * mib)) "$dir/$1" >/dev/null 2>&1
+}
+# Limits the stream $1 of a running job. Without holes, it is emptied only once it is larger than the free space. The
+# extra byte in the position makes that a gap for every reader.
 bound() {
-  [ $((end - base)) -gt $((4 * mib)) ] || return 0
-  copy "$1" $((end - mib)) $((2 * mib)) && echo $((end - mib)) >"$dir/$1.cut" && cat "$view" >"$dir/$1"
+  [ $((end - base)) -gt $((4 * mib)) ] && ! punch "$1" || return 0
+  free=$(df -Pk "$dir" 2>/dev/null | awk 'NR == 2 { print $4 }')
+  [ "$free" -lt $(((end - base) / 1024)) ] 2>/dev/null || return 0
+  : >"$dir/$1"
+  echo $((end + 1)) >"$dir/$1.cut"
+}
+# Limits the stream $1 of a job that has ended. $view has its last MiB.
+shorten() {
+  [ $((end - base)) -gt $((4 * mib)) ] && ! punch "$1" && [ "$from" = "$view" ] || return 0
+  echo $((end - mib)) >"$dir/$1.cut" && mv "$view" "$dir/$1"
 }
 progress() {
   [ -f "$dir/out" ] && [ -f "$dir/err" ] || return 0
@@ -89,15 +112,17 @@ copy_end() {
 }
 # Prints the last MiB of the stream $1. Of a longer one, it first prints what follows the position $2.
 show_end() {
+  [ -s "$dir/$1" ] || [ ! -e "$dir/$1.cut" ] || printf '\n[the end was dropped: the disk was nearly full]\n' >>"$dir/$1"
   copy_end "$1"
-  end=$size
-  if [ "$size" -eq "$mib" ]; then
+  base=0 end=$size
+  if [ "$size" -eq "$mib" ] || [ -e "$dir/$1.cut" ]; then
     [ "$2" -ge "$mib" ] || follow "$1" "$2"
     copy_end "$1"
     measure "$1"
   fi
   echo "$1 $size $((end - size)) last"
   [ "$size" -eq 0 ] || tail -c "$size" "$from"
+  shorten "$1"
 }
 alive() {
   [ -e "$dir/pid" ] || return 1

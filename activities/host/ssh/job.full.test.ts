@@ -236,7 +236,7 @@ test('long output is truncated on the disk, and its end is kept', async () => {
   const stdout = exited.cutStdout ?? ''
   expect(stdout.endsWith('200000\nlast\n')).toBe(true)
   expect(Buffer.byteLength(stdout)).toBeLessThanOrEqual(1024 * 1024)
-  expect(statSync(ofJob('chatty', '1/out')).size).toBeLessThan(12_000_000)
+  expect(statSync(ofJob('chatty', '1/out')).blocks * 512).toBeLessThan(5_000_000)
 })
 
 test('a job continues when the caller stops waiting', async () => {
