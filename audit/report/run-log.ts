@@ -59,8 +59,11 @@ export class RunLog {
     const { step } = event
     if (event.name === 'output.printed') return this.#lines(event)
     if ('stdout' in event.data && event.data.kind === 'job' && this.#showsJobs) {
-      const { stdout, stderr } = event.data
-      const lines = [...endsOf(event, 'stdout', stdout), ...endsOf(event, 'stderr', stderr)]
+      const { argv, stdout, stderr } = event.data
+      const lines = [
+        ...(isUsersJob(argv) ? endsOf(event, 'stdout', stdout) : []),
+        ...endsOf(event, 'stderr', stderr),
+      ]
       this.#ofJobs.set(step, [...(this.#ofJobs.get(step) ?? []), ...lines])
     }
     if (!isShown(event)) return []
@@ -95,6 +98,10 @@ export class RunLog {
     return entries
   }
 }
+
+/** Only a user's command runs under timeout(1); see `runChanging`. The stdout of other jobs is for Quorate to parse. */
+const isUsersJob = (argv: readonly string[]): boolean =>
+  /^(?:sudo (?:-\S* )*)?timeout -k /.test(argv.join(' '))
 
 const placeOf = ({ at, step }: AuditEvent) => ({ at, ...defined({ step }) })
 
