@@ -53,6 +53,7 @@ test('each line is read once, although a second worker records it again, and a g
 
 test.each([
   ['failed', [], ['s h1 | a', 's h1 | [at least 6 bytes omitted]', 's h1 | z', 's h1 ! e', 'action.failed']],
+  ['built-in', [], ['s h1 ! e', 'action.failed']],
   ['done', [], ['s h1 ! e', 'action.done']],
   ['streamed', ['live'], ['s h1 | live', 'action.done']],
 ])(
@@ -62,10 +63,11 @@ test.each([
       { bytes: 10, sha256: '', head: 'a\n', tail: 'z\n' },
       { bytes: 2, sha256: '', head: 'e\n', tail: '' },
     ]
+    const argv = run === 'built-in' ? ['sh', '-c', 'x'] : ['sudo', '-n', 'timeout', '-k', '27', '540', 'x']
     await store.append([
-      { ...place(run), name: 'command.done', data: { kind: 'job', argv: ['x'], ms: 1, stdout, stderr } },
+      { ...place(run), name: 'command.done', data: { kind: 'job', argv, ms: 1, stdout, stderr } },
       ...lines.map((line) => printed(run, 0, [line])),
-      run === 'failed'
+      run === 'failed' || run === 'built-in'
         ? { ...place(run), name: 'action.failed', data: { message: 'No.', ms: 1 } }
         : { ...place(run), name: 'action.done', data: { output: {}, ms: 1 } },
     ])
@@ -90,7 +92,12 @@ test('variables hide copies of redacted inputs, and whatever looks like a secret
   const vars = { n: 2, line: 'use abc123 now', dbPassword: 'xyz' }
   const values = { inputs: { logins: [{ password: 'abc123' }] }, run: {}, steps: {}, vars, host: 'h1' }
   const recorded = { logins: [{ password: '‹redacted password›' }] }
-  expect(redactedVariables({ step: 's', values, leftOut: ['steps.big', 'vars.big'] }, recorded)).toEqual({
+  expect(
+    redactedVariables(
+      { step: 's', values, leftOut: ['steps.big', 'vars.big'], top: { values, leftOut: [] } },
+      recorded,
+    ),
+  ).toEqual({
     step: 's',
     variables: {
       'vars.n': 2,

@@ -29,7 +29,7 @@ export async function readRunVariables(connection: TemporalConnection, row: RunR
 
 /** Redacts whatever looks like a secret, and copies of the inputs that the audit log has redacted. */
 export function redactedVariables(
-  { values, leftOut, ...where }: RunValues,
+  { values, leftOut, top: _top, ...where }: RunValues,
   recordedInputs: Json,
 ): RunVariables {
   const { inputs = {}, run: _run, inventory: _inventory, steps: _steps, vars, ...locals } = values

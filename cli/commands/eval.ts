@@ -20,7 +20,7 @@ Exit codes: 1 the evaluation failed; 2 the expression or an input is invalid.`,
   flags: {
     ...inputFlags,
     runbook: { value: 'RUNBOOK', help: 'use the types and defaults of the inputs of this runbook' },
-    run: { value: 'RUN', help: 'use the values at the current step of this run, or at its end' },
+    run: { value: 'RUN', help: 'use the values at the current step of this run, or at its top level' },
     inventory: inventoryFlag,
   },
   positionals: { min: 1, max: 1 },

@@ -60,6 +60,9 @@ test.each([
   [['steps.a.b', '--runbook', 'own'], 2, 'Use --run instead'],
   [['1', '--runbook', 'own', '--run', 'a'], 2, 'Remove --run or --runbook'],
   [['inventory.groups', '--inventory', 'none.yaml'], 2, 'none.yaml'],
+  [['inputs.password.size()', '-i', 'password=abc'], 2, 'depends on a value that is redacted'],
+  [['inputs.password == "abc"', '-i', 'password=abc'], 2, 'depends on a value that is redacted'],
+  [['inventory.hosts.w1.vars.dbPassword.split("").join(" ")'], 2, 'depends on a value that is redacted'],
   [['inventory.hosts.w3'], 1, 'cannot be evaluated: no such key: w3'],
   [['1 / inputs.n', '-i', 'n=0'], 1, 'division by zero'],
 ])('%j exits with %d', async (words, code, why) => {
@@ -71,7 +74,7 @@ test('an expression that reads no inventory needs none', async () => {
   expect(await evaluated(words, { QUORATE_INVENTORY: join(directory, 'none') })).toMatchObject({ code: 0 })
 })
 
-test.each(['inventory.hosts', 'inventory.hosts.w1.vars.dbPassword.split("").join(" ")'])(
+test.each(['inventory.hosts', 'a ${{ inventory.hosts.w1.vars.dbPassword }} b'])(
   '%s shows no secret',
   async (expression) => {
     const { code, out } = await evaluated([expression])

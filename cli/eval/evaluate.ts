@@ -20,16 +20,17 @@ import { type ExitCode, exitCodes, type Invocation, UsageError } from '../comman
 import { inventoryFile } from '../files/inventory-file.ts'
 import { readInputs } from '../files/read-inputs.ts'
 import { warningsText } from '../files/warnings.ts'
+import { isMasked } from './is-masked.ts'
 import { type KnownValues, readKnownValues } from './known-values.ts'
 
 /** Checks and evaluates the expression of `quorate eval`, and prints its value or its errors. */
 export async function printEvaluation(invocation: Invocation): Promise<ExitCode> {
   const { positionals, flags, terminal, print } = invocation
   const [text = ''] = positionals
-  const known = await readKnownValues(invocation)
+  const known = await readKnownValues(text, invocation)
   const given = readInputs(flags.texts('input'), flags.text('cluster'))
   const warn = (line: string) => terminal.err(visible(line))
-  if (known.step !== undefined && !flags.on('json')) warn(`At step ${known.step}:`)
+  if (known.where !== undefined && !flags.on('json')) warn(`${known.where}:`)
   const compiled = compileSnippet('expression', text, await scopeOf(known, given, invocation))
   const texts = new Map([['expression', text]])
   if (!compiled.ok) {
@@ -38,9 +39,10 @@ export async function printEvaluation(invocation: Invocation): Promise<ExitCode>
     return exitCodes.usage
   }
   const { template, type } = compiled.value
-  const { values, notes } = await readValuesFor(template, known, given, invocation)
+  const { values, real, notes } = await readValuesFor(template, known, given, invocation)
   const warnings = [...warningsText(compiled.warnings ?? [], texts), ...notes]
   const about = defined({ step: known.step, warnings: warnings.length > 0 ? warnings : undefined })
+  if (real) requireSameResult(template, values, real)
   if (!flags.on('json')) warnings.forEach(warn)
   try {
     const { value } = secrets.json({ value: render(template, values) })
@@ -54,6 +56,17 @@ export async function printEvaluation(invocation: Invocation): Promise<ExitCode>
     else warn(error.message)
     return exitCodes.failed
   }
+}
+
+/** Refuses a result that was computed from a redaction marker, such as its length. */
+function requireSameResult(template: Template, redacted: Values, real: Values): void {
+  const [shown, right] = [redacted, real].map((values) =>
+    orElse((): Json | undefined => render(template, values), undefined),
+  )
+  if (shown === undefined ? right === undefined : isMasked(shown, right)) return
+  throw new UsageError(
+    'The result depends on a value that is redacted because it looks like a secret. Try the expression with a sample value, in an input with another name.',
+  )
 }
 
 type Given = Readonly<Record<string, string>>
@@ -105,8 +118,9 @@ async function readValuesFor(template: Template, known: KnownValues, given: Give
   const wanted = Object.entries(checked?.value ?? undeclared(given)).filter(([name]) => isWanted(name))
   const inputs = { ...ofRun, ...Object.fromEntries(wanted) }
   const inventory = seen && inventoryFacts(seen.inventory)
-  const values: Values = secrets.json({ ...known.values, inputs, ...defined({ inventory }) })
-  const expressions = expressionsIn(template)
+  const real: Values = { ...known.values, inputs, ...defined({ inventory }) }
+  const values = secrets.json(real)
+  const readsRedacted = expressionsIn(template).some((expression) => isRedacted(narrow(expression, values)))
   const notes = present([
     seen &&
       'unknown' in seen &&
@@ -114,10 +128,9 @@ async function readValuesFor(template: Template, known: KnownValues, given: Give
     inventory &&
       !contains(inventory, known.values['inventory'] ?? {}) &&
       'Warning: this is the current inventory. The run sees other values, from the time of its start.',
-    expressions.some((expression) => isRedacted(narrow(expression, values))) &&
-      'Warning: a value that the expression reads is redacted.',
+    readsRedacted && 'Warning: a value that the expression reads is redacted.',
   ])
-  return { values, notes }
+  return { values, real: readsRedacted ? real : undefined, notes }
 }
 
 /** Stands for an input that need not be valid, because it is neither given nor missing from what is read. */

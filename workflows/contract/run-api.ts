@@ -222,6 +222,8 @@ export interface RunValues {
   readonly values: Readonly<Record<string, Json>>
   /** The values that were too large to send, such as `steps.dump`. They are missing from `values`. */
   readonly leftOut: readonly string[]
+  /** The values of the top level, if the step cannot read them all, as in a called runbook. */
+  readonly top?: Pick<RunValues, 'values' | 'leftOut'>
 }
 
 /** The plan that a run executes. The run is refused if the cluster has changed since the plan was created. */

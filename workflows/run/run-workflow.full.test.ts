@@ -4,7 +4,7 @@ import { ApplicationFailure, CancelledFailure } from '@temporalio/common'
 import { openConnection } from '../../client/connection.ts'
 import { NoSuchRun } from '../../client/errors.ts'
 import { readRunValues } from '../../client/run-values.ts'
-import { forEach, gate, program, set, template, undoneBy, uses } from '../../test/replay/build.ts'
+import { call, forEach, gate, program, set, template, undoneBy, uses } from '../../test/replay/build.ts'
 import {
   endOf,
   failing,
@@ -228,6 +228,19 @@ describe('cancel', () => {
     await handle.cancel()
     expect(await endOf(handle)).toBeInstanceOf(CancelledFailure)
   })
+})
+
+test('a run that waits inside a call also reports the values of its top level', async () => {
+  world.offer(program('called', [uses('before', 'look'), call('part', {}, [uses('c', 'do')])]))
+  world.on('do', () => Promise.reject(failing('ActionError', 'It broke.')))
+  const handle = await world.start('called')
+  await untilWaiting(handle)
+  expect(await handle.query('values')).toMatchObject({
+    step: 'part/c',
+    top: { values: { steps: { before: {} } } },
+  })
+  await handle.executeUpdate('abort', { args: [{ by: 'ada' }] })
+  await endOf(handle)
 })
 
 test('the values are those of the waiting step, and those of the top level once the run has finished', async () => {
