@@ -94,6 +94,20 @@ describeOnHosts('the actions for a systemd unit', () => {
     expect(await on(`tr '\\0' ' ' </proc/${await show('edited', 'MainPID')}/cmdline`)).toBe('/bin/sleep 7777')
   })
 
+  test('the start limit does not block a restart, or a start after a crash loop', async () => {
+    const limit = ['[Unit]', 'StartLimitIntervalSec=1h', 'StartLimitBurst=2']
+    const program = 'ExecStart=/bin/sh -c "test ! -e /run/bad && exec sleep infinity"'
+    await install('limited', program, 'Restart=on-failure', ...limit)
+    for (const verb of ['start', 'restart', 'restart']) await act(verb, 'limited', { stable: 0 })
+    for (const verb of ['restart', 'start']) {
+      await on('touch /run/bad')
+      await expect(act('restart', 'limited')).rejects.toThrow(/^Could not restart/)
+      await on('rm /run/bad')
+      await act(verb, 'limited', { stable: 0 })
+      expect(await show('limited', 'ActiveState')).toBe('active')
+    }
+  })
+
   campaignTest('a oneshot service only has to succeed', async () => {
     await install('once', 'Type=oneshot', 'ExecStart=/bin/sh -c "echo >>/run/once"')
     expect([await act('start', 'once'), await on('wc -l </run/once')]).toEqual([{ changed: true }, '1'])
