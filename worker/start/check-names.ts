@@ -10,6 +10,7 @@ import type { LoadedRun, StartRefusal } from '../../workflows/contract/run-api.t
 import { summaryOf } from '../../workflows/interpreter/summary.ts'
 import { knownValues } from '../../workflows/plan/plan-knowledge.ts'
 import type { StartContext, StepAtStart } from '../../workflows/plan/steps-at-start.ts'
+import { certainFailures } from './check-expressions.ts'
 import { eachStepAtStart, type RunAtStart } from './each-step-at-start.ts'
 import { knownTexts, namedInputsOf, type NamingAction } from './named-inputs.ts'
 import type { NameKind } from '../../dsl/program/action-spec.ts'
@@ -29,7 +30,7 @@ const mostReasons = 5
 /**
  * Validates the host, cluster, member and secret names that are known at the start, in every step that might run. For a
  * run without a cluster, also checks that `lock` covers the changes. An unknown channel is only a warning, because a
- * notification never fails a run.
+ * notification never fails a run. An expression that is certain to fail refuses the run too.
  */
 export async function checkNames(
   run: RunAtStart,
@@ -73,7 +74,9 @@ class NameCheck {
     this.#known = known
   }
 
-  async *reasonsAgainst({ step, here, callee }: StepAtStart): AsyncGenerator<string> {
+  async *reasonsAgainst(one: StepAtStart): AsyncGenerator<string> {
+    const { step, here, callee } = one
+    yield* certainFailures(one)
     if (step.kind === 'manual') this.#writesFiles = true
     if (step.kind === 'notify') this.#noteChannels(knownTexts(step.to, here).texts)
     if (step.kind === 'call' && callee) yield* this.#against(step, callee)

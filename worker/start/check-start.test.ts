@@ -223,6 +223,41 @@ test.each([
   expect((await start(head, steps)).refusal).toBeUndefined()
 })
 
+const division = '${{ string(100 / (size(inputs.names) - 1)) }}'
+const failing = (more = '', value = division) =>
+  `{ uses: host.run.change, with: { host: web1, run: [x, '${value}'] }${more} }`
+const unknownIf = 'if: steps.look.exitCode == 1'
+
+test.each<[string, boolean, string]>([
+  ['an input of a step', true, `- ${failing()}`],
+  ['a later item', true, `- { forEach: '[1, 0]', as: n, steps: [${failing('', '${{ string(1 / n) }}')}] }`],
+  ['a variable', true, `- set: { n: 0 }\n- ${failing('', '${{ string(1 / vars.n) }}')}`],
+  ['a condition', true, `- ${change('web1', ', if: 1 / (size(inputs.names) - 1) == 1')}`],
+  [
+    'the list of a loop',
+    true,
+    `- { forEach: '[1 / (size(inputs.names) - 1)]', as: n, steps: [${change('web1')}] }`,
+  ],
+  ['a parallel branch', true, `- parallel: [${change('web2')}, ${failing()}]`],
+  ['the input of a call', true, `- ${call('on-all', `'${division}'`).slice(2)}`],
+  ['a rescued step', false, `- ${failing(`, rescue: [${change('web1')}]`)}`],
+  ['a rescued group', false, `- { steps: [${failing()}], rescue: [${change('web1')}] }`],
+  ['a step that may fail', false, `- ${failing(', onFailure: continue')}`],
+  ['a step that may run', false, `- ${failing(`, ${unknownIf}`)}`],
+  ['a step after a possible end', false, `- { ${unknownIf}, end: done }\n- ${failing()}`],
+  [
+    'a step that an assertion protects',
+    false,
+    `- assert: [{ that: size(inputs.names) > 1, else: Give two. }]\n- ${failing()}`,
+  ],
+  ['an undo', false, `- ${change('web1', `, undo: [${failing()}]`)}`],
+  ['an output', false, `- ${failing('', '${{ string(1 / steps.look.exitCode) }}')}`],
+  ['the time of the start', false, `- ${failing('', '${{ run.startedAt }}')}`],
+])('an expression that cannot be evaluated in %s refuses the run: %s', async (_what, isRefused, steps) => {
+  const { refusal } = await start('', `${look}\n${first}\n${steps}`, { names: ['web1'] })
+  expect(refusal?.why).toEqual(isRefused ? expect.stringContaining('division by zero') : undefined)
+})
+
 test('the refusal names the first step, and at most five reasons', async () => {
   const { refusal } = await start('', onAll, {
     names: ['web1', ...Array.from({ length: 9 }, (_, at) => `x${at}`)],

@@ -15,6 +15,8 @@ import { Doubts, doubtVariables, predictEach, predictExpression, predictTemplate
 /** A position in a run, with only the values that are known before the run starts. */
 export interface StartContext extends StepContext {
   readonly doubts: Doubts
+  /** True if the run cannot succeed without getting past this point. */
+  readonly required: boolean
 }
 
 export interface StepAtStart {
@@ -22,6 +24,8 @@ export interface StepAtStart {
   readonly here: StartContext
   /** For a call, the context of the called runbook. */
   readonly callee?: StartContext
+  /** The context of the step's `if`, which can be required even if the step is not. */
+  readonly ofCondition: StartContext
 }
 
 /** Beyond this number of steps, loop items are treated as unknown. */
@@ -33,13 +37,16 @@ const mostSteps = 200_000
  */
 export function stepsAtStart(program: Program, given: InitialValues): Generator<StepAtStart> {
   const root = rootContext(Scope.of(given), program.quorum)
-  return walk(program.steps, { ...root, doubts: new Doubts(), sure: true, count: { steps: 0 } })
+  const start = { sure: true, required: true, count: { steps: 0 }, exits: { mayHaveLeft: false } }
+  return walk(program.steps, { ...root, doubts: new Doubts(), ...start })
 }
 
 interface Walking extends StartContext {
   /** True if every run of this runbook reaches this point. */
   readonly sure: boolean
   readonly count: { steps: number }
+  /** Whether an earlier `end` or failed `assert` may have ended this runbook. */
+  readonly exits: { mayHaveLeft: boolean }
 }
 
 const unknown = { kind: 'unknown', because: 'the run has not started' } as const
@@ -54,7 +61,10 @@ function* walk(steps: readonly Step[], parent: Walking): Generator<StepAtStart> 
     const mayBeLeft = step.rescue !== undefined || step.skippable || step.onFailure === 'continue'
     const isSure = !mayBeLeft && (needed === undefined || needed.kind === 'value')
     here.count.steps++
-    yield* visit(step, { ...here, sure: here.sure && isSure })
+    const isReached = here.required && !here.exits.mayHaveLeft && !mayBeLeft
+    const inside = { ...here, sure: here.sure && isSure, required: isReached && isSure }
+    yield* visit(step, inside, { ...here, required: isReached })
+    if (step.kind === 'end' || isFalseAssertion(step, here)) here.exits.mayHaveLeft = true
     if (step.id !== undefined) here.doubts.set(`steps.${step.id}`, unknown)
     if (!isSure) doubtVariables([step], here, unknown)
     for (const part of ['undo', 'rescue', 'always'] as const) {
@@ -65,16 +75,23 @@ function* walk(steps: readonly Step[], parent: Walking): Generator<StepAtStart> 
   }
 }
 
-function* visit(step: Step, here: Walking): Generator<StepAtStart> {
+const isFalseAssertion = (step: Step, here: Walking): boolean =>
+  step.kind === 'assert' &&
+  step.assert.some(({ that }) => {
+    const one = predictExpression(that, here, (values) => holds(that, values))
+    return one.kind === 'value' && !one.value
+  })
+
+function* visit(step: Step, here: Walking, ofCondition: StartContext): Generator<StepAtStart> {
   if (step.kind === 'call') {
     const callee = calleeOf(step, here)
-    yield { step, here, callee }
+    yield { step, here, callee, ofCondition }
     return yield* walk(step.steps, callee)
   }
-  yield { step, here }
+  yield { step, here, ofCondition }
   if (step.kind === 'forEach') return yield* each(step, here)
   if (step.kind === 'steps') return yield* walk(step.steps, here)
-  if ('steps' in step) return yield* anyNumberOfTimes(step.steps, here)
+  if ('steps' in step) return yield* anyNumberOfTimes(step.steps, here, here.required)
   if (step.kind === 'end' && here.sure) here.scope.end('')
   if (step.kind !== 'set') return
   for (const [name, template] of Object.entries(step.set)) {
@@ -101,9 +118,9 @@ function* each(step: ForEachStep, here: Walking): Generator<StepAtStart> {
   here.doubts.set(step.as, outer)
 }
 
-function* anyNumberOfTimes(steps: readonly Step[], here: Walking): Generator<StepAtStart> {
+function* anyNumberOfTimes(steps: readonly Step[], here: Walking, required = false): Generator<StepAtStart> {
   doubtVariables(steps, here, unknown)
-  yield* walk(steps, { ...here, sure: false })
+  yield* walk(steps, { ...here, sure: false, required })
   doubtVariables(steps, here, unknown)
 }
 
@@ -114,5 +131,6 @@ function calleeOf(step: CallStep, here: Walking): Walking {
   const checked = checkCallInputs(Object.fromEntries(specs), known, here.scope)
   const doubts = new Doubts()
   for (const name of checked.ok ? missing : Object.keys(step.inputs)) doubts.set(`inputs.${name}`, unknown)
-  return { ...here, scope: here.scope.forCall(checked.ok ? checked.value : {}), doubts, sure: true }
+  const scope = here.scope.forCall(checked.ok ? checked.value : {})
+  return { ...here, scope, doubts, sure: true, exits: { mayHaveLeft: false } }
 }
