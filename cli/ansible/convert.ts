@@ -145,6 +145,7 @@ function importVariables(
     const carried = isValid ? carriedValue(name, known, omits) : ({ code: 'variable-name' } as const)
     if ('code' in carried) note(carried.code, name)
     else vars.set(name, carried.value)
+    if ('hasDecimalText' in carried) note('decimal', name)
   }
   let length = 1
   const sizes = [...vars].map(([name, value]) => ({

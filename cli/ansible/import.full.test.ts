@@ -85,6 +85,7 @@ test.each(['list', 'list-export', 'list-yaml', 'list-yaml-export'])('imports the
     'jump-host jump-gate.example.org',
     'no-address templated',
     'no-login ansible_connection',
+    'no-sudo ansible_become',
     'password ansible_become_password',
     'password ansible_password',
     ...['2001:db8::1', '_legacy', 'bastion', 'odd name+1'].map((old) => `renamed ${old}`),
@@ -147,6 +148,35 @@ test('no secret comes in through a reference, and no weaker value replaces one t
     'secret vault_a',
     'template port',
     'too-large loop',
+  ])
+})
+
+test('leaves out the usual names of passwords, and keeps the quantities that describe one', async () => {
+  const names =
+    'redis_requirepass requirepass masterauth rootpw bindpw dbpw snmp_community rocommunity token_ttl'
+  const harmless = { token_ttl: '1h', password_min_length: 12, cache_bypass: 'a', community_repo: 'b' }
+  const secrets = Object.fromEntries(names.split(' ').map((name) => [name, 'x']))
+  const { hosts } = await imported(listing({ h1: { ...secrets, root_pw: 1234 }, h2: harmless }))
+  expect(mapValues(hosts, ({ vars }) => vars)).toEqual({ h1: undefined, h2: harmless })
+})
+
+test.each([
+  '{"all": {}, "_meta": {"hostvars": {"h": {"ratio": 1.0, "v": [-20.0, 1.05, "\\" 2.0"]}}}}',
+  `all:\n  hosts:\n    h: { ratio: 1.0, v: [-20.0, 1.05, '" 2.0'] }\n`,
+])('a whole decimal keeps its point, with a note (%#)', async (input) => {
+  const { hosts, notes } = await imported(input)
+  expect(hosts['h']?.vars).toEqual({ ratio: '1.0', v: ['-20.0', 1.05, '" 2.0'] })
+  expect(notes).toEqual(['decimal ratio', 'decimal v'])
+})
+
+test('notes a lost sudo, and refuses steps on a host without a POSIX shell', async () => {
+  const db = { ansible_become: true, ansible_become_user: 'postgres', ansible_shell_type: 'sh' }
+  const { hosts, notes } = await imported(listing({ db, win: { ansible_shell_type: 'powershell' } }))
+  expect([hosts['db']?.ssh.without, hosts['win']?.ssh.without]).toEqual([undefined, 'none'])
+  expect(notes).toEqual([
+    'no-login ansible_shell_type',
+    'no-sudo ansible_become',
+    'setting ansible_become_user',
   ])
 })
 

@@ -10,6 +10,9 @@ import { UsageError } from '../command.ts'
 
 export type AnsibleVariables = Readonly<Record<string, unknown>>
 
+/** The key that wraps the text of a number such as `1.0`, which JavaScript cannot tell from `1`. */
+export const wholeDecimal = '__whole_decimal'
+
 export interface ListedGroup {
   readonly hosts: readonly string[]
   readonly children: readonly string[]
@@ -82,7 +85,8 @@ function fromJson(text: string): Listing {
 
 function parsedJson(text: string): unknown {
   try {
-    return JSON.parse(text)
+    const wrap = (token: string) => (token.startsWith('"') ? token : `{"${wholeDecimal}":"${token}"}`)
+    return JSON.parse(text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?(?<!\d)\d+\.0(?![\de])/g, wrap))
   } catch {
     throw notAListing('its JSON is invalid or incomplete')
   }
@@ -103,6 +107,7 @@ const ansibleTags: ScalarTag[] = [
   plain('null', /^(?:~|[Nn]ull|NULL)?$/, () => null),
   plain('bool', /^(?:[Tt]rue|TRUE|[Yy]es|YES|[Oo]n|ON)$/, () => true),
   plain('bool', /^(?:[Ff]alse|FALSE|[Nn]o|NO|[Oo]ff|OFF)$/, () => false),
+  plain('float', /^-?\d+\.0$/, (text) => ({ [wholeDecimal]: text })),
   plain('float', /^-?(?:0|[1-9]\d*|\d+\.\d+(?:e[-+]\d+)?|\.inf|\.nan)$/, Number),
   { tag: '!vault', resolve: () => ({ __ansible_vault: '' }) },
   { tag: '!unsafe', resolve: (text) => ({ __ansible_unsafe: text }) },

@@ -24,6 +24,7 @@ const names = {
   user: ['ansible_user', 'ansible_ssh_user'],
   identity: ['ansible_private_key_file', 'ansible_ssh_private_key_file'],
   connection: ['ansible_connection'],
+  shell: ['ansible_shell_type'],
   become: ['ansible_become'],
   becomeMethod: ['ansible_become_method'],
   becomeUser: ['ansible_become_user', 'ansible_sudo_user'],
@@ -50,6 +51,7 @@ export function importLogin(host: string, settings: Settings, note: AddNote): Im
     note('no-login', name)
   }
   read(names.connection, 'ssh', matching(/^(?:ansible\.\w+\.)?(?:ssh|smart|paramiko(?:_ssh)?)$/), blocks)
+  read(names.shell, 'sh', matching(/^(?!(?:\w+\.\w+\.)?(?:powershell|cmd)$)/), blocks)
   const port = read(names.port, undefined, portIn, blocks)
   const given = argumentNames.flatMap(
     (name) =>
@@ -61,10 +63,12 @@ export function importLogin(host: string, settings: Settings, note: AddNote): Im
       ) ?? [],
   )
   for (const option of given.flatMap(({ others }) => others)) note('setting', `ssh option ${option}`)
+  const wantsBecome = read(names.become, false, booleanIn)
   const becomes =
-    read(names.become, false, booleanIn) &&
+    wantsBecome &&
     read(names.becomeMethod, 'sudo', matching(/^(?:ansible\.\w+\.)?sudo$/)) &&
     read(names.becomeUser, 'root', matching(/^root$/))
+  if (wantsBecome && !becomes) note('no-sudo', 'ansible_become')
   return {
     address: bareAddress(address),
     jumps: given.find(({ jumps }) => jumps.length > 0)?.jumps ?? [],

@@ -11,10 +11,14 @@ const explanations = {
     'These settings decide how a host is reached, and have no equivalent. The hosts have "transport: none", so steps on them are refused. Set up their login in ~/.ssh/config or under "ssh"',
   password:
     'Logins need a key. For sudo or a key, set ssh.sudoPassword or ssh.passphrase to env:NAME or file:PATH',
+  'no-sudo':
+    'These hosts lost their privilege escalation, because only sudo to root is supported. Steps run as the login user. Set "ssh: { sudo: true }" to run them as root',
   setting: 'Ansible settings that were left out. Put SSH options in ~/.ssh/config',
   secret: 'Variables that are vaulted or look secret were left out. Add them as env:NAME or file:PATH',
   template: 'Variables that need Jinja were left out. Compute them in the runbook',
   'too-large': 'Variables that exceed the limits on size, nesting or the digits of a number were left out',
+  decimal:
+    'Numbers such as 1.0 became text, so that templates still write the ".0". Use double() to calculate with them',
   'variable-name': 'Variables were left out, because a name can contain only letters, digits and "_"',
   renamed: 'Names that were changed, because they are invalid or in use',
   'jump-host': 'Jump hosts that were added. The pattern * selects them too',

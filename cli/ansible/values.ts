@@ -1,22 +1,31 @@
 import { redactShapes } from '../../dsl/util/secret-shapes.ts'
 import { maxVarsLength } from '../../dsl/inventory/inventory-schema.ts'
 import { isRecord, type Json } from '../../dsl/util/json.ts'
-import type { AnsibleVariables } from './listing.ts'
+import { type AnsibleVariables, wholeDecimal } from './listing.ts'
 import type { NoteCode } from './notes.ts'
 
 /** Decides which of a host's values can be written to an inventory. */
 
-export type CarriedValue = { readonly value: Json } | { readonly code: NoteCode }
+export type CarriedValue =
+  | { readonly value: Json; readonly hasDecimalText?: true }
+  | { readonly code: NoteCode }
 
 const secretWords =
-  /passw|passphrase|secret|token|credential|(?:^|_)(?:pass|pwd?|psk|salt|cookie|webhook)(?:_|$)|^vault_|(?:^|_|api|access|private)keys?$|(?:^|_)auth$/
+  /passw|passphrase|secret|token|credential|(?:(?<!by|com)pass|pwd?|psk)\d*(?:_|$)|(?:^|_)(?:salt|cookie|webhook)(?:_|$)|^vault_|(?:^|_|api|access|private|auth|priv)keys?$|auth$|communit(?:y|ies)(?:_string|_r[ow])?$/
 
-/** The path of a file with a secret is not a secret. */
-function isSecretName(name: string): boolean {
+/** Names and values of a quantity, such as `token_ttl: 1h`. */
+const measureWords =
+  /_(?:ttl|length|len|size|age|timeout|interval|lifetime|expiry|seconds|minutes|hours|days|count|retries|attempts|rounds|port)$/
+const isMeasure = (value: unknown): boolean =>
+  typeof value === 'number' || (typeof value === 'string' && /^\d{1,10}(?:ms|[smhdw])?$/.test(value))
+
+/** Neither the path of a file with a secret nor a quantity that describes one is a secret. */
+function isSecretName(name: string, value: unknown): boolean {
   const words = name
     .replace(/([a-z\d])([A-Z])/g, '$1_$2')
     .replace(/\W/g, '_')
     .toLowerCase()
+  if (measureWords.test(words) && isMeasure(value)) return false
   return secretWords.test(words) && !/_(?:file|path|dir)$/.test(words)
 }
 
@@ -49,9 +58,10 @@ export function carriedValue(
   withheld: (name: string) => boolean,
 ): CarriedValue {
   let room = maxVarsLength
+  let hasDecimalText = false
 
   const named = (key: string, value: unknown, depth: number): Json =>
-    isSecretName(key) && typeof value !== 'boolean' && value !== null && value !== ''
+    isSecretName(key, value) && typeof value !== 'boolean' && value !== null && value !== ''
       ? leaveOut('secret')
       : converted(value, depth + 1)
 
@@ -67,11 +77,16 @@ export function carriedValue(
     if (!isRecord(value)) return typeof value === 'boolean' ? value : null
     // Source: ansible-core 2.19, lib/ansible/_internal/_json/_profiles/_legacy.py.
     if ('__ansible_vault' in value) return leaveOut('secret')
+    const decimal = value[wholeDecimal]
+    if (typeof decimal === 'string') {
+      hasDecimalText = true
+      return converted(decimal, depth)
+    }
     const unsafe = value['__ansible_unsafe']
     if (typeof unsafe === 'string')
       return (room -= unsafe.length) < 0 ? leaveOut('too-large') : literal(unsafe)
     // Environment variables are often listed as { name: DB_PASSWORD, value: … }.
-    if (typeof value['name'] === 'string' && 'value' in value && isSecretName(value['name']))
+    if (typeof value['name'] === 'string' && 'value' in value && isSecretName(value['name'], value['value']))
       return leaveOut('secret')
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, named(key, item, depth)]))
   }
@@ -97,7 +112,8 @@ export function carriedValue(
   }
 
   try {
-    return { value: named(name, all[name], 0) }
+    const value = named(name, all[name], 0)
+    return hasDecimalText ? { value, hasDecimalText } : { value }
   } catch (error) {
     if (error instanceof NotCarried) return { code: error.code }
     throw error
