@@ -45,12 +45,18 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 describe('the npm package', () => {
   const paths = () => packed.files.map(({ path }) => path).filter((path) => !path.startsWith('node_modules/'))
 
-  test('contains no tests, sources or settings of tools, and is small', () => {
+  test('contains no tests of its own, sources or settings of tools, and is small', () => {
     const needed =
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING|SECURITY)\.md|LICENSE|(cli|deploy|dist|docs|examples|runbooks)\/.+|(activities|lab)\/.+\.(sh|py|pl)|lab\/programs\/.+\.(mod|sum|txt))$/
     expect(paths().filter((path) => !needed.test(path))).toEqual([])
-    expect(paths().filter((path) => /(?<!\.d)\.ts$|\.test\.|^dist\/(bench|test)/.test(path))).toEqual([])
+    expect(
+      paths().filter((path) => /(?<!\.d)\.ts$|^(?!examples\/).*\.test\.|^dist\/(bench|test)/.test(path)),
+    ).toEqual([])
     expect(packed.size).toBeLessThan(16_000_000)
+  })
+
+  test.each(['rabbitmq', 'redis', 'zookeeper'])('has the tests that the %s example says to run', (name) => {
+    expect(paths()).toContain(`examples/${name}/runbooks/${name}-rolling-restart.test.yaml`)
   })
 
   test('has no dead link in its pages', () => {
