@@ -1,3 +1,5 @@
+import { outputTypeOfCall } from '../dsl/compile/compile-callee.ts'
+import type { Type } from '../dsl/expression/types.ts'
 import type { JsonSchema } from '../dsl/program/action-spec.ts'
 import { everyStep, mapInner } from '../dsl/program/every-step.ts'
 import { checkInputs, inputProblemsText } from '../dsl/program/inputs.ts'
@@ -25,12 +27,29 @@ function stubName({ actions, steps }: Program, { call }: CallStep): string {
   return isOfStep || Object.hasOwn(actions, call) ? `call ${call}` : call
 }
 
-/** Returns the fields that a test can expect of a call and give for it. Their types are not in the program. */
-export const fieldsOfCall = ({ call, inputs, outputs, output }: CallStep) => ({
-  name: call,
-  input: withFields(inputs),
-  output: output ? { type: 'object', additionalProperties: {} } : withFields(outputs),
-})
+/** Returns the fields that a test can expect of a call and give for it. */
+export function fieldsOfCall(step: CallStep) {
+  const { call, inputs, outputs, output } = step
+  const type = outputTypeOfCall(step)
+  const untyped = output ? { type: 'object', additionalProperties: {} } : withFields(outputs)
+  return { name: call, input: withFields(inputs), output: type.kind === 'object' ? schemaFor(type) : untyped }
+}
+
+const jsonTypes: Readonly<Partial<Record<Type['kind'], string>>> = {
+  string: 'string',
+  int: 'integer',
+  double: 'number',
+  bool: 'boolean',
+}
+
+function schemaFor(type: Type): JsonSchema {
+  if (type.kind === 'nullable') return { anyOf: [schemaFor(type.of), { type: 'null' }] }
+  if (type.kind === 'list') return { type: 'array', items: schemaFor(type.of) }
+  if (type.kind === 'map') return { type: 'object', additionalProperties: schemaFor(type.of) }
+  if (type.kind === 'object') return { ...withFields({}), properties: mapValues(type.fields, schemaFor) }
+  const name = jsonTypes[type.kind]
+  return name === undefined ? {} : { type: name }
+}
 
 const withFields = (fields: Readonly<Record<string, unknown>>): JsonSchema => ({
   type: 'object',

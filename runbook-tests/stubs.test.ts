@@ -68,6 +68,7 @@ describe('a test that answers a call', () => {
     [`${saved}, expect: { includes: [save-it: { copy: 2 }] }`, 'Valid keys are copies.'],
     [`${saved}, expect: { includes: [save-it: { copies: 3 }] }`, 'save-it { copies: 3 } was not called'],
     [`${saved}, expect: { never: [my.wipe] }`, 'add "my.wipe: {}" under "given"'],
+    ['given: { save-it: { path: 3 } }, expect: {}', 'must be a string'],
     ['given: { save-it: {} }, expect: {}', 'no such key: path'],
   ])('fails with %s', async (body, why) => expect(await said(body)).toContain(why))
 })

@@ -11,12 +11,19 @@ import {
 } from './compiler.ts'
 import { checkValue } from '../program/inputs.ts'
 import { type InputSpec, expectedValue } from '../program/input-spec.ts'
+import type { CallStep } from '../program/program.ts'
 import type { StepSource } from './runbook-schema.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import { ownFields, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
 import { dyn, sameType, typeText, type Type, notNull, mayBeTexts } from '../expression/types.ts'
 import { own, defined } from '../util/json.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
+
+/** Kept beside the program, whose hash would change with them. Copies of a step share its `outputs`. */
+const outputTypes = new WeakMap<CallStep['outputs'], Type>()
+
+/** Returns the type of a call's outputs. It is known only in the process that compiled the call. */
+export const outputTypeOfCall = ({ outputs }: CallStep): Type => outputTypes.get(outputs) ?? dyn
 
 /** Compiles a `call` step. The steps of the called runbook become part of the program. */
 export function callBody(context: CompileContext, source: StepSource['call']): StepBody {
@@ -37,6 +44,7 @@ export function callBody(context: CompileContext, source: StepSource['call']): S
   if (callee === undefined) return { fields: undefined, scope: after, changes: true }
   checkGiven(compiler, given, callee.inputs)
   const { heading, inputs, effect, steps, outputs, output, part, cluster, lock } = callee
+  outputTypes.set(outputs, callee.type)
   const changes = effect !== 'read'
   return {
     fields: {
