@@ -7,7 +7,7 @@ import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failur
 import { endOfStdout } from '../host/ssh/cut-output.ts'
 import { JobFailed } from '../host/ssh/job.ts'
 import type { RemoteCommand, Exited } from '../host/ssh/remote-host.ts'
-import { killedBySigpipe, stopAdvice } from './script-command.ts'
+import { type EarlyStop, killedBySigpipe, stopAdvice } from './script-command.ts'
 import { withoutSecrets, withRedaction } from '../common/redact/leaving.ts'
 import { redactedEnd, secrets } from '../common/redact/secrets.ts'
 
@@ -18,7 +18,7 @@ export interface CustomCommand {
   /** The meaning of each exit code. By default, 0 means `done` and any other code means `failed`. */
   readonly exitCodes: Readonly<Record<string, 'done' | 'failed' | 'refused'>>
   /** See `CommandLine`. */
-  readonly stopsEarly?: true | undefined
+  readonly stopsEarly?: EarlyStop | undefined
   /** Parses the output. Throws `WrongResult`. */
   readonly read: (output: string) => Json
   /** Returns the result for an output that is too long to parse, given its end. Without this, such an output is an error. */
@@ -107,9 +107,10 @@ function judgeEnd(asked: CustomCommand, ended: Exited): Result {
   const meaning = exitCodes[String(code)] ?? (code === 0 ? 'done' : 'failed')
   if (meaning === 'done') return { exitCode: code, returned: returnedBy(asked, ended) }
   const message = `The command on ${host} exited with code ${code}.${saidBy(ended)}`
+  const advice = stopsEarly && stopAdvice(code, stopsEarly)
   throw meaning === 'refused'
     ? new RefusedError(message, { precondition: 'other-side-agrees' })
-    : new ActionError(stopsEarly ? `${message.trimEnd()}\n${stopAdvice(code)}` : message)
+    : new ActionError(advice ? `${message.trimEnd()}\n${advice}` : message)
 }
 
 const saidBy = (ended: Exited): string => {

@@ -9,7 +9,7 @@ import { commandInput } from './command-input.ts'
 import { fileDifference } from './file-difference.ts'
 import { fileWritable, ownerExists, validatorExists } from './file-preconditions.ts'
 import { keptDirectory, longestFile, readFileState, stepMark } from './file-state.ts'
-import { commandLineOf } from './script-command.ts'
+import { commandLineOf, type EarlyStop } from './script-command.ts'
 import { otherSideAgrees } from './preconditions.ts'
 import { ActionError } from '../common/failure.ts'
 
@@ -122,7 +122,7 @@ async function changeFile(
   context: ActionContext,
   host: string,
   command: RemoteCommand,
-  stopsEarly?: true,
+  stopsEarly?: EarlyStop,
 ): Promise<z.output<typeof output>> {
   await runChanging(
     { host, command, stopsEarly, exitCodes: {}, read: () => null, readEnd: () => null },

@@ -113,6 +113,17 @@ test.each<[run: string | string[], returned: string]>([
   expect(await read({ run })).toEqual({ exitCode: 0, returned })
 })
 
+test.each<[run: string, isAdvised: boolean]>([
+  ['echo a\nexit 7', false],
+  ['false || { echo no; exit 1; }\necho on', false],
+  ['code=7\nexit "$code"', false],
+  ['false\nexit 7', true],
+  ['# exit 1\nfalse\necho on', true],
+])('%j gets advice about failed commands: %s', async (run, isAdvised) => {
+  const message = await read({ run }).then(String, String)
+  expect([/exited with code/.test(message), message.includes('|| true')]).toEqual([true, isAdvised])
+})
+
 test('a pipeline does not change how the shell reads a script', async () => {
   const run = String.raw`echo -n {a,b} 'c\td' "$0"`
   expect(await read({ run: `${run} | cat` })).toEqual(await read({ run }))

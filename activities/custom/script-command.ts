@@ -18,8 +18,19 @@ export interface CommandLine {
   /** The command without Quorate's wrapper. */
   readonly shown: readonly string[]
   /** Set for a script that may stop before its last command. */
-  readonly stopsEarly?: true
+  readonly stopsEarly?: EarlyStop
 }
+
+export interface EarlyStop {
+  /** The codes of the script's own `exit` commands. `any` stands for one that is computed. */
+  readonly ownCodes: readonly (number | 'any')[]
+}
+
+const earlyStopOf = ({ text }: ShellScript): EarlyStop => ({
+  ownCodes: [...text.replace(/^\s*#.*/gm, '').matchAll(/(?<![\w./$-])exit[ \t]+["']?(\d+|\$)/g)].map(
+    ([, code]) => (code === '$' ? 'any' : Number(code)),
+  ),
+})
 
 /** Returns the command line for a user's script or program. `words` are `$0`, `$1` and so on for a string. */
 export function commandLineOf(
@@ -34,7 +45,7 @@ export function commandLineOf(
     return plain(['sh', ...(stopOnError ? ['-e'] : []), '-c', String(run), ...words])
   const script = typeof run === 'string' ? { ...found, words } : found
   if (stopOnError === false) return plain([script.shell, ...argumentsOf(script)])
-  return { ...stopping(script), ...(hasSeveralCommands(script.text) && { stopsEarly: true }) }
+  return { ...stopping(script), ...(hasSeveralCommands(script.text) && { stopsEarly: earlyStopOf(script) }) }
 }
 
 function stopping(given: ShellScript): CommandLine {
@@ -55,7 +66,7 @@ function wrapped(run: readonly string[]): CommandLine {
   const script = at < 0 ? undefined : scriptIn(run.slice(at))
   if (script === undefined || !hasSeveralCommands(script.text)) return plain(run)
   const pipefail = script.shell === 'bash' && pipelinesOf(script.text) === 'checked' ? ['-o', 'pipefail'] : []
-  return { ...plain(run.toSpliced(at + 1, 0, '-e', ...pipefail)), stopsEarly: true }
+  return { ...plain(run.toSpliced(at + 1, 0, '-e', ...pipefail)), stopsEarly: earlyStopOf(script) }
 }
 
 const plain = (argv: readonly string[]): CommandLine => ({ argv, shown: argv })
@@ -67,8 +78,9 @@ const inheritErrexit = 'shopt -s inherit_errexit 2>/dev/null || :; '
 
 const withPipefail = shellScript('custom/with-pipefail.sh')
 
-/** Explains the failure of a script that stops at its first failed command. */
-export function stopAdvice(code: number): string {
+/** Explains the failure of a script that stops at its first failed command, unless it may have chosen to exit. */
+export function stopAdvice(code: number, { ownCodes }: EarlyStop): string | undefined {
+  if (ownCodes.includes(code) || (ownCodes.includes('any') && code !== killedBySigpipe)) return undefined
   const wayOut =
     code === killedBySigpipe
       ? 'This code means that the reader of a pipeline left early. To allow that, put "set +o pipefail" before it'

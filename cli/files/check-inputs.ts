@@ -1,3 +1,4 @@
+import { dirname, resolve } from 'node:path'
 import type { KnownNames } from '../../dsl/program/input-names.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { nearest } from '../../dsl/util/near.ts'
@@ -40,6 +41,7 @@ export async function requireValidInputs(
 export async function loadValidRunbook(runbook: string, environment: NodeJS.ProcessEnv) {
   const { found, names, texts } = await loadLocalRunbook(runbook, environment)
   if (found === undefined) {
+    if (/[\\/]|\.ya?ml$/i.test(runbook)) throw new UsageError(notAName(runbook))
     const near = nearest(runbook, names)
     if (near !== undefined) throw new UsageError(`Unknown runbook "${runbook}". Did you mean "${near}"?`)
     return undefined
@@ -48,6 +50,9 @@ export async function loadValidRunbook(runbook: string, environment: NodeJS.Proc
   const { value: program, warnings = [] } = found.compiled
   return { program, warnings, texts }
 }
+
+const notAName = (path: string): string =>
+  `"${path}" is a path, but a runbook is run by its "name". Add ${resolve(dirname(path))} to QUORATE_RUNBOOKS, for the worker too, and use the name that \`quorate runbooks\` lists. Nothing was started.`
 
 /**
  * Returns the inventory only if the worker is known to use it, as with `quorate up`. Unknown

@@ -80,3 +80,12 @@ test.each([
 ])('the broken file is named for the runbook %s', async (name, named) => {
   await expect(warningsBefore(name, 'bad')).rejects.toThrow(named)
 })
+
+test.each([
+  ['run', './x.yaml'],
+  ['run', 'x.yml'],
+  ['plan', 'runbooks/x'],
+])('%s refuses the path %s, and says how to run it', async (command, path) => {
+  const { code, out } = await quorate([command, path], {})
+  expect([code, out]).toEqual([2, expect.stringMatching(/is a path[^]*QUORATE_RUNBOOKS/)])
+})

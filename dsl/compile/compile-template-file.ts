@@ -55,6 +55,7 @@ function compileText(context: ScopeContext): readonly FilePart[] {
     complain(compiler, { start: garbled, end: garbled + 1 }, { code: 'ENCODING', message })
   } else if (!parsed.ok) complain(compiler, parsed.range, { code: 'TEMPLATE', message: parsed.message })
   if (garbled >= 0 || !parsed.ok) return []
+  for (const { range, message } of parsed.slips) complain(compiler, range, { code: 'TEMPLATE', message })
   const node: ScalarNode = {
     kind: 'scalar',
     style: 'verbatim',

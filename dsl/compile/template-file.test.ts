@@ -93,6 +93,16 @@ test.each([
   expect(problemsOf(text)).toEqual([`books/app.conf:${place} TEMPLATE`])
 })
 
+test.each(['endif', 'endfor', 'end if'])('%s is explained, with the other errors', (word) => {
+  const compiled = compile(`\${{ inputs.prot }}\n\${{ if true }}\n\${{ inputs.tsl }}\n\${{ ${word} }}\n`)
+  const problems = compiled.ok ? [] : compiled.problems.filter(({ file }) => file === 'books/app.conf')
+  expect(problems).toMatchObject([
+    { code: 'UNKNOWN_NAME' },
+    { code: 'UNKNOWN_NAME' },
+    { message: `"${word}" is spelt "end".` },
+  ])
+})
+
 test('a template has the scope of each place that uses it', () => {
   const inLoop = `  - forEach: inputs.names\n    as: name\n    steps:\n${use.replaceAll(/^ /gm, '     ')}`
   expect(problemsOf('${{ name }}', inLoop)).toEqual([])

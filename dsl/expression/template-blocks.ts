@@ -25,22 +25,31 @@ const maxDepth = 8
 
 /** CEL reserves `for`, `if` and `else`, so no expression starts with them. Source: cel-spec, doc/langdef.md, "Syntax". */
 const tagOf = (part: TemplatePart | undefined): string | undefined =>
-  part?.kind === 'expression' ? /^(?:(?:for|if|else)\b|end$)/.exec(part.source)?.[0] : undefined
+  part?.kind === 'expression'
+    ? /^(?:(?:for|if|else)\b|end(?= *(?:if|for)?$))/.exec(part.source)?.[0]
+    : undefined
 
-/** Parses a template file. Reports only the first mistake, because the blocks after it cannot be matched. */
+/**
+ * Parses a template file. Stops at the first mistake after which the blocks cannot be matched. `slips` are those that
+ * leave no doubt, such as `endif`.
+ */
 export function parseBlocks(
   text: string,
-): { readonly ok: true; readonly parts: readonly WrittenPart[] } | Mistake {
+):
+  | { readonly ok: true; readonly parts: readonly WrittenPart[]; readonly slips: readonly Mistake[] }
+  | Mistake {
   const split = splitTemplate(text)
   if (!split.ok) return split
   const parts: WrittenPart[] = []
   const open: WrittenBlock[] = []
+  const slips: Mistake[] = []
   for (const part of withoutTagLines(text, split.parts)) {
     const [tag, block] = [tagOf(part), open.at(-1)]
     const current = block?.else ?? block?.parts ?? parts
     if (part.kind === 'text' || tag === undefined) current.push(part)
     else if (tag === 'end') {
       if (open.pop() === undefined) return mistake(part, 'This "end" closes no "for" or "if".')
+      if (part.source !== 'end') slips.push(mistake(part, `"${part.source}" is spelt "end".`))
     } else if (tag === 'else') {
       if (part.source !== 'else') return mistake(part, '"else" stands alone. Put another "if" inside it.')
       if (block === undefined || block.as !== undefined || block.else)
@@ -54,7 +63,7 @@ export function parseBlocks(
     }
   }
   const unclosed = open.at(-1)
-  return unclosed ? mistake(unclosed, 'This block has no "${{ end }}".') : { ok: true, parts }
+  return unclosed ? mistake(unclosed, 'This block has no "${{ end }}".') : { ok: true, parts, slips }
 }
 
 const mistake = ({ range }: { readonly range: Range }, message: string): Mistake => ({
