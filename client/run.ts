@@ -250,6 +250,9 @@ export async function summarizeRun(
 const descriptionOf = (connection: TemporalConnection, id: string) =>
   unlessNotFound(connection.ask(() => connection.client.workflow.getHandle(id).describe()))
 
+const firstStartOf = (noted: unknown, latestMs: number): number =>
+  typeof noted === 'number' && noted > 0 && noted < latestMs ? noted : latestMs
+
 function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): RunSummary {
   const { workflowId, type, status, startTime, closeTime, memo, typedSearchAttributes } = info
   const reported = phaseNamed(typedSearchAttributes.get(attributes.state))
@@ -264,7 +267,8 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
     id: workflowId,
     runbook: type,
     open,
-    startedMs: startTime.getTime(),
+    // Temporal's own time is that of the latest execution.
+    startedMs: firstStartOf(memo?.['startedMs'], startTime.getTime()),
     ...defined({ endedMs: closeTime?.getTime(), by, signer, cluster, lock, thread, phase }),
     ...(down.length > 0 && { down }),
     ...(status.name === 'TERMINATED' && { terminated: true }),

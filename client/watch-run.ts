@@ -32,6 +32,20 @@ export async function* watchRun(
   }
 }
 
+/**
+ * Returns the status of a run, to which a decision is bound. Gives a worker that has died time to be replaced. Returns
+ * undefined if none responds.
+ */
+export async function awaitStatus(
+  connection: TemporalConnection,
+  id: string,
+): Promise<RunSnapshot['status']> {
+  for (const untilMs = Date.now() + 10_000; ; await sleep(250)) {
+    const { open, status } = await describeRun(connection, id)
+    if (status || !open || Date.now() > untilMs) return status
+  }
+}
+
 interface WatchOptions {
   readonly everyMs?: number
   readonly signal?: AbortSignal

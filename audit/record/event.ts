@@ -158,6 +158,7 @@ export interface RunAdmitted {
 }
 
 export interface RunReloaded extends Pick<RunBegan, 'by' | 'hash' | 'program' | 'inputs' | 'inventory'> {
+  readonly signer?: string | undefined
   readonly ask: number
   readonly difference: readonly string[]
   readonly admission?: Pick<RunAdmitted, 'target' | 'requirements' | 'digest'>

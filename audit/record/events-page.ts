@@ -105,6 +105,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
     data: {
       ask: 'the number of the question that showed the edit',
       by: 'the user who reloaded the runbook',
+      signer,
       hash: 'sha256 of the new program',
       program: 'digest of the blob with the new program',
       inputs: 'the inputs, with the new defaults',

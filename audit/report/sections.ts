@@ -118,9 +118,9 @@ function decisionBlocks(report: Report): Blocks {
 }
 
 const reloadBlocks = ({ reloads = [] }: Report): Blocks =>
-  reloads.flatMap(({ by, atMs, hash, difference }) => [
+  reloads.flatMap(({ by, signer, atMs, hash, difference }) => [
     paragraph(
-      phrase`${identityText({ by })} reloaded the runbook at ${time(atMs)}. The run went on with ${codePart(`sha256:${hash}`)}.`,
+      phrase`${identityText({ by, signer })} reloaded the runbook at ${time(atMs)}. The run went on with ${codePart(`sha256:${hash}`)}.`,
     ),
     preformatted(difference.join('\n'), 100_000),
   ])

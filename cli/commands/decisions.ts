@@ -82,10 +82,11 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
     run: (invocation) =>
       withConnection(invocation, async (connection, stack) => {
         const { positionals, print, environment } = invocation
-        const { describeRun, findRun } = await import('../../client/run.ts')
+        const { findRun } = await import('../../client/run.ts')
+        const { awaitStatus } = await import('../../client/watch-run.ts')
         const { boundTo, confirmDecision, decide } = await import('../../client/decide.ts')
         const id = await findRun(connection, positionals[0])
-        const { status } = await describeRun(connection, id)
+        const status = await awaitStatus(connection, id)
         const held = heldNumber(invocation)
         const { ask: current, ...question } = boundTo(status)
         // The user may not have seen the current question, so a policy can require them to pass its number.

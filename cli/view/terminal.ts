@@ -135,7 +135,7 @@ export function wrapped(text: string, columns: number): readonly string[] {
   return lines
 }
 
-function pieces(word: string, columns: number): readonly string[] {
+export function pieces(word: string, columns: number): readonly string[] {
   if (widthOf(word) <= columns) return [word]
   const found: string[] = []
   for (let from = 0; from < word.length; from += found.at(-1)?.length ?? 1)

@@ -22,7 +22,7 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
     ...choices.map(
       (choice) => [command(choice.kind), `${choice.effect}${flagsOf(choice, waiting)}`] as const,
     ),
-    ...(waiting.canReload && !waiting.lentTo && waiting.failure.guard === undefined
+    ...(waiting.canReload && !waiting.lentTo
       ? [[`${command('retry')} --reload`, 'review a correction of the runbook, and go on with it'] as const]
       : []),
     ...(waiting.lentTo

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { readPastRun } from '../../cli/past-run.ts'
-import { listRuns } from '../../client/run.ts'
+import { describeRun, listRuns } from '../../client/run.ts'
 import { failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { quorate as inProcess } from '../support/command.ts'
@@ -86,10 +86,10 @@ test('a corrected runbook goes on from the failed step, and the earlier steps ke
     /"one" \(deploy.yaml:6\), which has finished/,
   )
   write('deploy', [says('one', 'h4'), says('two', 'h4'), fails.replace('h1', 'h4')])
-  expect(flat(await quorate('retry', run.id))).toMatch(/The runbook has been edited/)
+  expect(flat(await quorate('retry', run.id))).toMatch(/has been edited/)
   await until('the second question', async () => (await statusOf(run)).view.waiting?.ask === 2)
   const shown = await quorate('retry', run.id, '--reload')
-  expect(shown).toMatchObject({ code: 3, out: expect.stringMatching(/^\+ +run: echo two >> /m) })
+  expect(shown).toMatchObject({ code: 3, out: expect.stringMatching(/^\+ {5}run: echo two >> /m) })
   expect(traced()).toEqual(['one'])
   await quorate('reject', run.id)
   await until('the failure again', async () => (await statusOf(run)).view.waiting?.ask === 4)
@@ -98,6 +98,7 @@ test('a corrected runbook goes on from the failed step, and the earlier steps ke
   await quorate('rollback', run.id)
   expect(await quorate('watch', run.id)).toMatchObject({ code: 1 })
   expect(traced()).toEqual(['one', 'two', 'un-two', 'un-one'])
+  expect((await describeRun(world.connection, run.id)).startedMs).toBe((await statusOf(run)).startedMs)
   expect((await readPastRun(run.id, world.connection, world)).program?.steps).toHaveLength(3)
   const events = await recordedEvents(recordOf(world), run.id)
   const hashes = [...ofName(events, 'run.began'), ...ofName(events, 'run.reloaded')].map(

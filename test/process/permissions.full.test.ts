@@ -391,7 +391,7 @@ test('a corrected runbook is a new request, which the earlier approval does not 
   await answer(run, 'ada')
   await run.result()
   expect(existsSync(written)).toBe(true)
-  expect((await reportOf(run))?.reloads).toMatchObject([{ by: 'grace', ask: 3 }])
+  expect((await reportOf(run))?.reloads).toMatchObject([{ by: 'grace', signer: 'grace', ask: 3 }])
 })
 
 campaignTest('a remedy is refused to someone who may run it, but may not decide', async () => {

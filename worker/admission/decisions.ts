@@ -136,7 +136,7 @@ async function recordDecision(
     !admission.adoptedBy
   )
     throw new InputError(
-      `A signed "${decision}" must include the "step" and "covers" fields from the run's status. Upgrade the client.`,
+      `A signed "${decision}" must include the "step" and "covers" fields from the run's status, which a client cannot read while no worker responds. Send it again. If that fails, upgrade the client.`,
     )
   // A pre-approval has no signature of its own. It relies on the signature of the admitted start.
   if (update === '' && (!entry.admitted || decision !== 'approve' || argument.emergency || covered.starts))

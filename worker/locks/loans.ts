@@ -6,7 +6,8 @@ import { clusterNamed } from '../../activities/common/look-up.ts'
 import type { ActionContext } from '../../activities/engine/action/action.ts'
 import { kindOf } from '../../activities/engine/execute/kind-of.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
-import { standingInOneLine } from '../../dsl/inventory/member-status.ts'
+import { listed } from '../../dsl/util/near.ts'
+import { type ClusterStatus, standingText } from '../../dsl/inventory/member-status.ts'
 import { targetOf } from '../../dsl/policy/permit.ts'
 import { subjectNames } from '../../dsl/program/subject-names.ts'
 import { defined } from '../../dsl/util/json.ts'
@@ -136,6 +137,11 @@ async function readDeeds(
   }
 }
 
+function standingOf(sight: ClusterStatus, where: string): string {
+  const ill = sight.members.filter(({ healthy }) => !healthy).map(({ name }) => name)
+  return `${standingText(sight, sight.atMs)}${where}.${ill.length > 0 ? ` Not healthy: ${listed(ill, 5)}.` : ''}`
+}
+
 async function lookAtClusters(
   { run, clusters = [] }: LoanRequest,
   parts: WorkerParts,
@@ -158,7 +164,7 @@ async function lookAtClusters(
   const texts = seen.map((one, at) =>
     'why' in one
       ? `The members of ${clusters[at]} could not be checked: ${one.why}`
-      : `${standingInOneLine(one.value, one.value.atMs)}${clusters.length > 1 ? ` in ${clusters[at]}` : ''}.`,
+      : standingOf(one.value, clusters.length > 1 ? ` in ${clusters[at]}` : ''),
   )
   const [own] = seen
   return {

@@ -15,14 +15,14 @@ import { currentExecution } from '../admission/execution.ts'
 import type { LedgerEntry } from '../admission/ledger.ts'
 import type { WorkerParts } from '../parts.ts'
 import { compileNow, digestOfVersion } from './prepare.ts'
-import { approvalFor } from './terms.ts'
+import { termsOfEdit } from './terms.ts'
 
 /**
  * Records that a run goes on with a corrected runbook, which the gate then compares its steps with. Throws
  * `InputError` unless that is the worker's own runbook, and the decisions that workers have checked permit it.
  */
 export async function adoptReload(request: ReloadAdoption, parts: WorkerParts): Promise<void> {
-  const { run, ask, loaded, by, difference } = request
+  const { run, ask, loaded, by, signer, difference } = request
   const { authority, environment } = parts
   const policy = await parts.policy()
   const entry = admitsRuns(authority, policy) ? await findEntry(authority, currentExecution()) : undefined
@@ -38,7 +38,7 @@ export async function adoptReload(request: ReloadAdoption, parts: WorkerParts): 
   const event: NewEvent = {
     ...eventHeader(run, `run.reloaded/${ask}`),
     name: 'run.reloaded',
-    data: { ask, by, hash, program, inputs, difference, ...defined({ inventory }), ...admission },
+    data: { ask, by, hash, program, inputs, difference, ...defined({ inventory, signer }), ...admission },
   }
   await environment.record.append([event])
   if (entry) authority.ledger.remember(run.key, [event], loaded.program)
@@ -65,17 +65,21 @@ function admit(
   requirePermission(policy, { ...author, person: author.by }, abilities, target, inventory)
   const wasApproved = decisions.slice(0, asked).some(({ decision }) => decision === 'approve')
   const terms =
-    governs(policy) && approvalFor(loaded.program, { policy, requirements, answered: [], wasApproved })
+    governs(policy) && termsOfEdit(loaded.program, { policy, requirements, answered: [], wasApproved })
   if (terms ? !isApproved(policy, terms, author, answers) : answers.length === 0)
     throw new InputError(
       'The edit lacks the approvals that the policy now requires. Reload the runbook again.',
     )
-  return { by: author.by, admission: { target, requirements, digest: digestOfInputs(loaded) } }
+  return {
+    by: author.by,
+    signer: author.signer,
+    admission: { target, requirements, digest: digestOfInputs(loaded) },
+  }
 }
 
 function isApproved(
   policy: Policy,
-  approval: NonNullable<ReturnType<typeof approvalFor>>,
+  approval: NonNullable<ReturnType<typeof termsOfEdit>>,
   author: DecisionChecked,
   answers: readonly DecisionChecked[],
 ): boolean {

@@ -1,5 +1,5 @@
 import { InputError } from '../../activities/common/failure.ts'
-import { asWritten } from '../../dsl/program/as-written.ts'
+import { asWritten } from '../../dsl/expression/as-written.ts'
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
@@ -9,7 +9,7 @@ import type { Reload, RunState } from '../../workflows/contract/ports.ts'
 import { Memory } from '../../workflows/interpreter/memory.ts'
 import { hasBody } from '../../workflows/interpreter/run.ts'
 import { summaryOf } from '../../workflows/interpreter/summary.ts'
-import type { Trace, Visit } from './retrace.ts'
+import type { Trace, VisitedStep } from './retrace.ts'
 
 export interface Traced {
   readonly program: Program
@@ -94,7 +94,7 @@ function without(fields: Json, names: readonly string[]): Json {
 }
 
 /** Describes what a step has done, and how that is undone. Other rounds of a loop may differ. */
-function deedOf({ state, step, values, context }: Visit, mayEditUndo: boolean): string {
+function deedOf({ state, step, values, context }: VisitedStep, mayEditUndo: boolean): string {
   const { kind, id, noReturn, undo, rescue: _rescue, always, if: condition, ...own } = step
   if (state === 'notNeeded') return canonicalText([state, kind, asWritten(condition, values)])
   return canonicalText({
@@ -107,7 +107,7 @@ function deedOf({ state, step, values, context }: Visit, mayEditUndo: boolean): 
   })
 }
 
-function whyChanged(before: Traced, visit: Visit, now: Visit | undefined): string {
+function whyChanged(before: Traced, visit: VisitedStep, now: VisitedStep | undefined): string {
   const step = nameOf(before, visit)
   if (visit.state === 'entered')
     return `The edit changes ${step}, or its undo, but it has begun. Edit only its remaining steps.`
@@ -118,7 +118,7 @@ function whyChanged(before: Traced, visit: Visit, now: Visit | undefined): strin
   return `The edit changes ${step}, which has finished and will not run again. Take back that part of the edit.`
 }
 
-function nameOf({ program }: Traced, { step, values, context }: Visit): string {
+function nameOf({ program }: Traced, { step, values, context }: VisitedStep): string {
   const { file = program.file, line } = step.at
   const rounds = [...context.path.matchAll(/\[([^\]]*)\]/g)].map(([, label]) => ` for ${label}`).join('')
   return `"${summaryOf(step, program.actions, values)}"${rounds} (${file}:${line})`
@@ -132,7 +132,7 @@ const callOf = ({ program }: Traced, step: Step, values: Values): string =>
 const parentOf = (key: string): string => key.slice(0, key.lastIndexOf('/') + 1)
 
 /** Finds a failed step in the new program. Its key changes if it has no `id` and a step was put before it. */
-function successorOf(visit: Visit, { before, after, state }: Comparison) {
+function successorOf(visit: VisitedStep, { before, after, state }: Comparison) {
   const { step, values, context } = visit
   const pathOf = ({ key }: Step): string => parentOf(context.path) + key.slice(parentOf(key).length)
   const siblings = everyStep(after.program.steps).filter(

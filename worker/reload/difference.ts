@@ -1,7 +1,7 @@
 import { diffArrays } from 'diff'
 import { stringify } from 'yaml'
-import { asWritten } from '../../dsl/program/as-written.ts'
-import type { Place, Program, Step } from '../../dsl/program/program.ts'
+import { asWritten } from '../../dsl/expression/as-written.ts'
+import type { PinnedAction, Place, Program, Step } from '../../dsl/program/program.ts'
 import { defined, type Json, mapIn, mapValues } from '../../dsl/util/json.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
 
@@ -53,12 +53,19 @@ function linesOf({ program, inputs, inventory }: Version, actions: readonly stri
     ...section('the inputs of this run', { inputs }),
     ...section('values from the inventory', defined({ inventory })),
     ...section('actions', {
-      actions: Object.fromEntries(actions.map((name) => [name, program.actions[name]])),
+      actions: Object.fromEntries(actions.map((name) => [name, shownAction(program.actions[name])])),
     }),
     ...section(program.file, mapIn(asWritten(defined({ title, cluster, lock, quorum })))),
     ...listLines(program, { name: 'steps', steps, indent: '', heading: program.file }),
     ...section(program.file, Object.keys(outputs).length === 0 ? {} : { outputs: asWritten(outputs) }),
   ]
+}
+
+function shownAction(action: PinnedAction | undefined) {
+  const { version, ...fields } = action ?? {}
+  if (version === undefined) return fields
+  const [declaration, script] = [version.declaration, version.program].map((sha256) => sha256.slice(0, 16))
+  return { ...fields, 'digest of its declaration': declaration, 'digest of its script': script }
 }
 
 const yamlLines = (fields: object, indent: string): readonly string[] =>

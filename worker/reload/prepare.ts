@@ -9,8 +9,8 @@ import type { Program } from '../../dsl/program/program.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { defined, type Json, mapIn, mapValues, own, type Values } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
-import type { Reload, RunIdentity } from '../../workflows/contract/ports.ts'
-import type { LoadedRun, ReloadRequest } from '../../workflows/contract/run-api.ts'
+import type { RunIdentity } from '../../workflows/contract/ports.ts'
+import type { LoadedRun, PreparedReload, ReloadRequest } from '../../workflows/contract/run-api.ts'
 import { initialValues } from '../../workflows/interpreter/initial-values.ts'
 import type { WorkerParts } from '../parts.ts'
 import { compiledOnce } from '../runbooks/compiled-once.ts'
@@ -26,7 +26,7 @@ import { reloadTerms } from './terms.ts'
 const mostCharacters = 100_000
 
 /** Compares a waiting run with its runbook as it is now. Throws `InputError` if the run cannot go on with it. */
-export async function prepareReload(request: ReloadRequest, parts: WorkerParts): Promise<Reload> {
+export async function prepareReload(request: ReloadRequest, parts: WorkerParts): Promise<PreparedReload> {
   const { run, loaded: before, state, startedAt, mayEditUndo } = request
   const inventory = await parts.environment.inventory()
   const after = await loadAgain(request, inventory, parts)

@@ -11,7 +11,7 @@ import { partContext, rootContext, type StepContext } from '../../workflows/inte
 import { Walker } from '../../workflows/interpreter/walker.ts'
 
 /** A step that a run has reached. It is `next` if the run would execute it now. */
-export interface Visit {
+export interface VisitedStep {
   readonly state: 'entered' | 'finished' | 'notNeeded' | 'next'
   readonly step: Step
   readonly context: StepContext
@@ -20,7 +20,7 @@ export interface Visit {
 }
 
 /** The steps by path, in the order of the program. */
-export type Trace = ReadonlyMap<string, Visit>
+export type Trace = ReadonlyMap<string, VisitedStep>
 
 interface Retracing {
   readonly program: Program
@@ -76,7 +76,7 @@ function idlePorts(): Ports {
 interface Tracing {
   /** The run's results. The walker adds to its own copy. */
   readonly stored: Memory
-  readonly visits: Map<string, Visit>
+  readonly visits: Map<string, VisitedStep>
 }
 
 class Tracer implements Direction {
@@ -141,7 +141,7 @@ class Tracer implements Direction {
     throw new ReachedNext()
   }
 
-  #visit(state: Visit['state'], step: Step, context: StepContext): void {
+  #visit(state: VisitedStep['state'], step: Step, context: StepContext): void {
     const { scope, path } = context
     const visit = { state, step, context: { ...context, scope: scope.copy() }, values: scope.values() }
     this.#tracing.visits.set(path, { ...visit, isUndo: this.undo })

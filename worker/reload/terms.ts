@@ -31,7 +31,7 @@ export async function reloadTerms(loaded: LoadedRun, trace: Trace, inventory: In
   return {
     target: entry && target,
     requirements: loaded.policy && requirements,
-    approval: approvalFor(loaded.program, { policy, requirements, answered, wasApproved }),
+    approval: termsOfEdit(loaded.program, { policy, requirements, answered, wasApproved }),
   }
 }
 
@@ -48,7 +48,7 @@ interface Approvals {
  * have not seen the edit, so it must meet their terms, and those of every rule. That includes edits of `undo` and
  * `always` steps, which never ask.
  */
-export function approvalFor(
+export function termsOfEdit(
   program: Program,
   { policy, requirements = [], answered, wasApproved }: Approvals,
 ): Reload['approval'] {

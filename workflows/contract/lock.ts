@@ -1,6 +1,5 @@
 import type { ClusterStatus } from '../../dsl/inventory/member-status.ts'
-import type { Borrower, Remedy, RunIdentity } from './ports.ts'
-import type { NamedUser, RunStatus } from './run-api.ts'
+import type { Borrower, FinishedRemedy, RunIdentity } from './ports.ts'
 
 /** The memo of a lock workflow, such as `quorate-lock/CLUSTER`. It describes the run that holds the lock. */
 export interface LockMemo {
@@ -20,7 +19,9 @@ export interface LockMemo {
  * A run that holds a lock. The lock is identified by `cluster`, `name` or `place` (a host lock slot). For a host lock,
  * `hosts` has the conflicting host.
  */
-export interface LockHolder extends LockMemo, Pick<RunStatus, 'idle'> {
+export interface LockHolder extends LockMemo {
+  /** Set while the run does nothing: it is `waiting` for a person, or `sleeping` in a long `wait` step. */
+  readonly idle?: 'waiting' | 'sleeping'
   readonly cluster?: string
   readonly name?: string
   readonly place?: number
@@ -65,7 +66,7 @@ export interface HostLocks {
 }
 
 /** Input of the `quorate.borrow` activity, which a remedy runs. `return` waits until the lender has its lock again. */
-export interface BorrowRequest extends NamedUser {
+export interface BorrowRequest extends Pick<Borrower, 'by' | 'signer'> {
   readonly op: 'ask' | 'return'
   readonly run: RunIdentity
   readonly lender: Pick<LockMemo, 'run' | 'key'>
@@ -78,7 +79,10 @@ export interface LoanRequest {
   readonly clusters?: readonly string[]
 }
 
-export interface LoanEnd extends Pick<Remedy, 'outcome' | 'changed' | 'replaced' | 'isUnknown' | 'standing'> {
+export interface LoanEnd extends Pick<
+  FinishedRemedy,
+  'outcome' | 'changed' | 'replaced' | 'isUnknown' | 'standing'
+> {
   /** The hosts and members that the remedy has started. */
   readonly started: readonly string[]
   readonly sight?: ClusterStatus

@@ -8,14 +8,13 @@ import type { answerNames } from '../../dsl/policy/decision-names.ts'
 import type { Requirement } from '../../dsl/policy/rules.ts'
 import type { Consequence } from '../../dsl/program/consequence.ts'
 import type { Harm, HarmKind } from '../../dsl/program/harm.ts'
-import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
+import type { ClusterStatus, MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import type { DownMember } from '../../dsl/inventory/down-members.ts'
 import type { Observed, ObserveRequest, WatchSpec, WatchState } from '../../dsl/inventory/watched-members.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import type { Person } from '../../dsl/policy/person.ts'
-import type { LoadedRun } from './run-api.ts'
 
 /**
  * The interface between the interpreter and its environment. Production implements it with Temporal; unit and runbook
@@ -54,9 +53,9 @@ export interface Ports {
    */
   decide(waiting: Waiting, state: () => RunState): Promise<Decision | undefined>
   /** The runs that have repaired the cluster under this run's lock, oldest first. */
-  remedies?(): readonly Remedy[]
+  remedies?(): readonly FinishedRemedy[]
   /** Ends this execution and resumes with a corrected runbook. Returns only if that is refused, with the reason. */
-  reload?(reload: Reload, by: string, state: () => RunState): Promise<string>
+  reload?(reload: Reload, author: Person, state: () => RunState): Promise<string>
   /**
    * Waits for a decision while steps run. Returns undefined if the question is withdrawn or the run is cancelled. If
    * this method is missing, early questions are not asked.
@@ -219,6 +218,20 @@ export interface RunIdentity {
   readonly beside?: string
 }
 
+/** The part of a run's status that a diagnosis reads. */
+export interface WaitingRun {
+  readonly run: RunIdentity
+  readonly by: string
+  readonly startedMs: number
+  readonly inputs: Values
+  readonly view: RunView
+  readonly paused?: { readonly sinceMs: number }
+  readonly down?: readonly DownMember[]
+  readonly sight?: ClusterStatus
+  /** For a remedy: the ID of the run whose lock it has borrowed. */
+  readonly under?: string
+}
+
 /** A run that repairs a cluster under the lock of a waiting run. */
 export interface Borrower {
   readonly run: string
@@ -229,7 +242,7 @@ export interface Borrower {
 }
 
 /** What such a run has left behind. Names are those of hosts and members. */
-export interface Remedy extends Borrower {
+export interface FinishedRemedy extends Borrower {
   /** How it ended, in words. */
   readonly outcome: string
   readonly endedMs: number
@@ -315,6 +328,8 @@ export interface Waiting {
   readonly rollbackFailed?: true
   /** The hosts and members that the first 100 steps of a rollback would change, as far as they are known. */
   readonly undoes?: readonly string[]
+  /** The hosts and members that the waiting step names. */
+  readonly failedOn?: readonly string[]
   /** The steps that a rollback would leave in place because of a remedy, with the reason. */
   readonly leftInPlace?: string
   /** Set while a remedy holds the lock. No decision is accepted until it has ended. */
@@ -323,7 +338,6 @@ export interface Waiting {
 
 /** A corrected runbook that a waiting run can go on with. */
 export interface Reload {
-  readonly loaded: LoadedRun
   /** The sha256 of the new program, inputs and inventory values. */
   readonly digest: string
   /** Lines that start with `+`, `-`, a space, or `@` for a heading. */

@@ -26,6 +26,8 @@ import type {
   StepRefusal,
   UpdateName,
   SkippedStep,
+  Reload,
+  WaitingRun,
 } from './ports.ts'
 import type { Announcing } from './notices.ts'
 import type { Fingerprint, Reach, RunBasis } from './plan.ts'
@@ -96,7 +98,9 @@ export interface DecisionVerdict {
   readonly isEdited?: true
 }
 
-/** Input of the `quorate.reload` activity, which returns a `Reload` or throws `InputError`. */
+export type PreparedReload = Reload & { readonly loaded: LoadedRun }
+
+/** Input of the `quorate.reload` activity, which returns a `PreparedReload` or throws `InputError`. */
 export interface ReloadRequest {
   readonly run: RunIdentity
   readonly loaded: LoadedRun
@@ -109,11 +113,10 @@ export interface ReloadRequest {
 }
 
 /** Input of the `quorate.adopt` activity, which records a reload or throws `InputError`. */
-export interface ReloadAdoption {
+export interface ReloadAdoption extends Person {
   readonly run: RunIdentity
   /** The number of the question that showed the edit. */
   readonly ask: number
-  readonly by: string
   readonly loaded: LoadedRun
   readonly difference: readonly string[]
 }
@@ -173,7 +176,8 @@ export interface EvidenceRequest {
 export type NamedUser = { readonly by: string; readonly signer?: string }
 
 /** The `status` query. `by` is the user who started the run. */
-export interface RunStatus extends NamedUser, Pick<LoadedRun, 'reloadedAt'> {
+export interface RunStatus
+  extends NamedUser, Pick<LoadedRun, 'reloadedAt'>, Pick<LockHolder, 'idle'>, Pick<WaitingRun, 'under'> {
   readonly reach?: Reach
   readonly run: RunIdentity
   readonly title: string
@@ -188,8 +192,6 @@ export interface RunStatus extends NamedUser, Pick<LoadedRun, 'reloadedAt'> {
   readonly paused?: NamedUser & { readonly reason: string; readonly sinceMs: number }
   /** The run that holds the lock, while this one waits for it. */
   readonly queuedBehind?: LockHolder
-  /** Set while the run does nothing: it is `waiting` for a person, or `sleeping` in a long `wait` step. */
-  readonly idle?: 'waiting' | 'sleeping'
   /** The remedy that holds this run's lock. */
   readonly lentTo?: Borrower
   readonly cancelRequested: boolean
@@ -256,6 +258,8 @@ export interface RunMemo {
   readonly plan?: PlanPin
   /** Guards that this run can override, as a list or as `a,b`. Each use needs an approval. Requires a `reason`. */
   readonly override?: readonly string[] | string
+  /** Set by a run that continues as new: when its first execution started. */
+  readonly startedMs?: number
   /** For tests: continue as new after this number of events. */
   readonly continueAfterEvents?: number
   /** For tests: treat the history as nearly full after this number of events. */

@@ -13,7 +13,7 @@ import type { Decision, DecisionKind, Reload, RunIdentity, UpdateName, Waiting }
 import { heldText } from './unconfirmed.ts'
 import { Sender } from './sender.ts'
 import { checkSignature, type SentDecision } from './signature.ts'
-import { oneLine } from '../../dsl/util/text.ts'
+import { oneLine, present } from '../../dsl/util/text.ts'
 import { argumentOf, type Author, authorOf, rejection } from './update-argument.ts'
 import { whyNotAllowed, othersOf } from './who-may.ts'
 import { checkDecisionWithWorker } from './worker-check.ts'
@@ -190,8 +190,10 @@ function handle(
       ...(recorded !== undefined && { value: recorded }),
       outcome: 'accepted',
     })
-    if (!isEdited || !waiting?.canReload) return answer
-    return { ...answer, message: `${answer.message} ${editedText}`, isEdited }
+    const edited = isEdited && waiting?.canReload && { isEdited }
+    const isHeld = run.paused && ['approve', 'retry', 'skip', 'rollback'].includes(name) && !reload
+    const notes = present([edited && editedText, isHeld && 'The run is paused, and goes on after "resume".'])
+    return { ...answer, message: [answer.message, ...notes].join(' '), ...edited }
   }
   const why = signature.ok ? (whyRefused(run, { name, argument, author }) ?? wrongValue) : signature.why
   if (why !== undefined || !hasChange(policy ? 'workers-check-decisions' : 'workers-check-every-decision'))
@@ -229,7 +231,7 @@ function handle(
 }
 
 const editedText =
-  'The runbook has been edited, but the run retries the version that it has loaded. If the step fails again, use `quorate retry --reload`.'
+  'The runbook or one of its actions has been edited. A plain retry keeps the steps that the run has loaded; `quorate retry --reload` goes on with the edited ones.'
 
 const notReloaded = (why: string): string =>
   `The runbook was not reloaded, and the run is still waiting. ${why}`

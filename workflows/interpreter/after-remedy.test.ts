@@ -2,17 +2,17 @@ import { expect, test } from '@jest/globals'
 import { forEach, group, program, undoneBy, uses } from '../../test/replay/build.ts'
 import { type Script, ScriptedWorld } from '../../test/replay/scripted-world.ts'
 import type { Program } from '../../dsl/program/program.ts'
-import type { DecisionKind, Remedy, RunState, Waiting } from '../contract/ports.ts'
+import type { DecisionKind, FinishedRemedy, RunState, Waiting } from '../contract/ports.ts'
 import { interpret } from './interpreter.ts'
 import { describeEnd } from './run-end.ts'
 
 /** A world in which a remedy runs instead of the decision on one question. */
 class RemediedWorld extends ScriptedWorld {
-  readonly #remedies: Remedy[] = []
-  readonly #left: Partial<Remedy>
+  readonly #remedies: FinishedRemedy[] = []
+  readonly #left: Partial<FinishedRemedy>
   readonly #at: number
 
-  constructor(script: Script, left: Partial<Remedy>, at: number) {
+  constructor(script: Script, left: Partial<FinishedRemedy>, at: number) {
     super(script)
     this.#left = left
     this.#at = at
@@ -49,7 +49,7 @@ const three = program('p', [on('a', 'h1'), on('b', 'h2'), on('c', 'h3'), on('d',
 async function play(
   subject: Program,
   answers: NonNullable<Script['answers']>,
-  left: Partial<Remedy>,
+  left: Partial<FinishedRemedy>,
   decisions: readonly DecisionKind[],
   at = 1,
 ) {
@@ -72,7 +72,7 @@ test('the run asks again under a new number, and says what the remedy did', asyn
   expect(said).toBe('done')
 })
 
-test.each<[string, Partial<Remedy>, readonly string[]]>([
+test.each<[string, Partial<FinishedRemedy>, readonly string[]]>([
   ['a remedy that replaced nothing', { changed: ['h2'] }, ['c', 'b', 'a']],
   ['a replaced member', { replaced: ['h2'] }, ['c', 'a']],
   ['a replaced member whose step had failed', { replaced: ['h3'] }, ['b', 'a']],

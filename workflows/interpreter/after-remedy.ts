@@ -6,16 +6,20 @@ import { orElse } from '../../dsl/util/attempt.ts'
 import { own, type Values } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
 import { present } from '../../dsl/util/text.ts'
-import type { ActionCall, Remedy, Waiting } from '../contract/ports.ts'
+import type { ActionCall, FinishedRemedy, Ports, Waiting } from '../contract/ports.ts'
 import { refused } from './failure.ts'
-import type { Run } from './run.ts'
+import type { Memory } from './memory.ts'
+import type { StepAt } from './step-context.ts'
 import type { UndoEntry } from './undo-stack.ts'
 
 /** What a run must no longer do after another run has repaired the cluster under its lock. */
 
 export const changedByRemedy = 'changed-by-remedy' satisfies RefusalCode
 
-type Remedied = Pick<Run, 'ports' | 'memory'>
+interface Remedied {
+  readonly ports: Ports
+  readonly memory: Memory
+}
 
 /** Returns why the step at `path` must not be undone on these hosts or members. */
 function whyReplaced(run: Remedied, path: string, names: () => readonly string[]): string | undefined {
@@ -44,7 +48,9 @@ export const namesToUndo = (entries: readonly UndoEntry[]): readonly string[] =>
 const withInner = (steps: readonly Step[]): readonly Step[] =>
   steps.flatMap((step) => [step, ...('steps' in step && step.kind !== 'call' ? withInner(step.steps) : [])])
 
-function namesOf(steps: readonly Step[], { context }: UndoEntry): readonly string[] {
+export const namesOfStep = (at: StepAt): readonly string[] => namesOf([at.step], at)
+
+function namesOf(steps: readonly Step[], { context }: StepAt): readonly string[] {
   const values: Values = context.scope.values()
   return steps.flatMap((step) => {
     const given = subjectInputs.map((name) => {
@@ -85,7 +91,15 @@ export function withoutOnward(run: Remedied, waiting: Waiting): Waiting {
   }
 }
 
-export function remedyNote({ runbook, run, by, outcome, changed, isUnknown, standing }: Remedy): string {
+export function remedyNote({
+  runbook,
+  run,
+  by,
+  outcome,
+  changed,
+  isUnknown,
+  standing,
+}: FinishedRemedy): string {
   return present([
     `Meanwhile, ${by} ran ${runbook} under this run's lock (${run}: ${outcome}).`,
     isUnknown ? 'What it changed is unknown.' : changed.length > 0 && `It acted on ${listed(changed, 6)}.`,

@@ -5,7 +5,7 @@ import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { listed } from '../../dsl/util/near.ts'
 import { defined } from '../../dsl/util/json.ts'
 import type { Tally } from '../contract/run-api.ts'
-import { changedByRemedy, namesToUndo, whyLeftInPlace } from './after-remedy.ts'
+import { changedByRemedy, namesOfStep, namesToUndo, whyLeftInPlace } from './after-remedy.ts'
 import { Always } from './always.ts'
 import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
 import { type Backward, RollbackWithdrawn } from './backward.ts'
@@ -399,7 +399,7 @@ export class Forward implements Direction {
     const left = all.flatMap(({ context }, at) => (reasons[at] === undefined ? [] : context.path))
     const undoes = namesToUndo(entries.slice(0, 100))
     return {
-      ...(undoes.length > 0 && { undoes }),
+      ...(undoes.length > 0 && { undoes, failedOn: namesOfStep(failed) }),
       ...(left.length > 0 && {
         leftInPlace: `It will not undo ${listed(
           this.#namesOf(left).map((name) => `"${name}"`),

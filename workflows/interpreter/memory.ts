@@ -4,7 +4,7 @@ import type {
   Decision,
   Failure,
   OverrideUsed,
-  Remedy,
+  FinishedRemedy,
   RollbackState,
   RunState,
   StepResult,
@@ -153,7 +153,7 @@ export class Memory {
   }
 
   /** True if the step at `path`, or a nested one, had an effect before a remedy ended, and was not repeated since. */
-  predates(path: string, remedy: Pick<Remedy, 'endedMs' | 'tried'>): boolean {
+  predates(path: string, remedy: Pick<FinishedRemedy, 'endedMs' | 'tried'>): boolean {
     const before =
       this.#before.get(remedy) ??
       new Set(

@@ -158,7 +158,7 @@ async function offerReload(
   if (answer.kind === 'reject')
     return `${answer.by} rejected the corrected runbook${afterColon(answer.reason)}`
   report(failed.rollingBack ? 'rollingBack' : 'running')
-  return `The run keeps its runbook. ${await ports.reload?.(reload, retry.by, memory.state)}`
+  return `The run keeps its runbook. ${await ports.reload?.(reload, retry, memory.state)}`
 }
 
 /** Adds the result of `Ports.checkCommands` to a question or a failure. */

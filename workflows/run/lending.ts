@@ -3,7 +3,7 @@ import { CancellationScope, defineUpdate, proxyActivities, setHandler } from '@t
 import { defined, recordOf } from '../../dsl/util/json.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import type { LoanEnd, LoanRequest } from '../contract/lock.ts'
-import type { Borrower, Remedy } from '../contract/ports.ts'
+import type { Borrower, FinishedRemedy } from '../contract/ports.ts'
 import { rejection } from '../decisions/update-argument.ts'
 import type { RunSession } from './run-session.ts'
 
@@ -108,7 +108,7 @@ async function untilReturned(session: RunSession, borrower: Borrower, takeBack: 
     replaced === 'all' ||
     [...replaced, ...withHosts(started)].includes(member) ||
     sight?.members.some(({ name, reachable }) => name === member && reachable) === true
-  const remedy: Remedy = {
+  const remedy: FinishedRemedy = {
     ...borrower,
     ...end,
     replaced,

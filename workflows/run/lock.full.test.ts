@@ -80,7 +80,7 @@ describe('two starts on one cluster', () => {
     })
     expect(end.message).toBe(
       `${cluster} is locked by run ${first.workflowId} (holds), started by ada at ${new Date(startedMs).toISOString()}. ` +
-        'Nothing was changed. Try again after that run finishes, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input. If that run is waiting for a decision, answer or abort it first.',
+        'Nothing was changed. Try again after that run finishes, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.',
     )
     go()
     await first.result()

@@ -1,13 +1,12 @@
 import { ActivityFailure } from '@temporalio/common'
 import { CancellationScope, proxyActivities } from '@temporalio/workflow'
 import { messageOf } from '../../dsl/util/text.ts'
-import type { Reload } from '../contract/ports.ts'
-import type { ReloadAdoption, ReloadRequest } from '../contract/run-api.ts'
+import type { PreparedReload, ReloadAdoption, ReloadRequest } from '../contract/run-api.ts'
 import { canBeHandedOver } from './history.ts'
 import { packed } from './packed.ts'
 
 type Activities = {
-  readonly 'quorate.reload': (request: ReloadRequest | Uint8Array) => Promise<Reload>
+  readonly 'quorate.reload': (request: ReloadRequest | Uint8Array) => Promise<PreparedReload>
   readonly 'quorate.adopt': (request: ReloadAdoption) => Promise<void>
 }
 
@@ -25,7 +24,7 @@ const { 'quorate.adopt': adopt } = proxyActivities<Activities>({
 })
 
 /** Has a worker compare the run with its runbook. Returns the reason if the run cannot go on with it. */
-export async function compareWithRunbook(request: ReloadRequest): Promise<Reload | string> {
+export async function compareWithRunbook(request: ReloadRequest): Promise<PreparedReload | string> {
   const sent = packed(request)
   if (!canBeHandedOver(sent)) return 'The results of this run exceed the 2 MiB that Temporal can hand over.'
   return CancellationScope.nonCancellable(() => prepare(sent)).catch(reasonOf)

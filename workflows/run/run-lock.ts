@@ -157,10 +157,12 @@ async function queue(session: RunSession, wait: () => Promise<void>): Promise<vo
   }
 }
 
-const adviceFor = ({ run, idle }: LockHolder): string =>
-  idle === 'waiting'
-    ? `Nothing was changed. That run is waiting: decide on it (\`quorate show ${run}\`), or repair the cluster under its lock with \`--under ${run}\` or with "@run": {"under": "${run}"} in the input.`
-    : 'Nothing was changed. Try again after that run finishes, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.'
+const adviceFor = ({ run, idle, lentBy }: LockHolder): string =>
+  lentBy
+    ? `Nothing was changed. That run is a remedy under the lock of run ${lentBy.run}. Let it finish, or end it: \`quorate show ${run}\`.`
+    : idle === 'waiting'
+      ? `Nothing was changed. That run is waiting: decide on it (\`quorate show ${run}\`), or repair the cluster under its lock with \`--under ${run}\` or with "@run": {"under": "${run}"} in the input.`
+      : 'Nothing was changed. Try again after that run finishes, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.'
 
 function locked({ holder }: TakenError, consequence: string): Error {
   const since = new Date(holder.sinceMs).toISOString()

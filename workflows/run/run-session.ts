@@ -15,7 +15,7 @@ import type {
   Borrower,
   Decision,
   Reload,
-  Remedy,
+  FinishedRemedy,
   RunIdentity,
   RunPhase,
   RunState,
@@ -74,9 +74,11 @@ export class RunSession implements Decidable {
   cancelRequested = false
   /** The names of the inputs that the requester gave. */
   givenInputs: readonly string[] = []
+  /** The run that each reload would lead to. */
+  readonly corrected = new WeakMap<Reload, LoadedRun>()
   /** The remedy that holds this run's lock. */
   lentTo: Borrower | undefined
-  remedies: readonly Remedy[] = []
+  remedies: readonly FinishedRemedy[] = []
   /** The numbers of the steps and checks in progress, and of the long `wait` steps among them. */
   readonly inProgress = { all: 0, sleeping: 0 }
   state = (): RunState => nothingYet
@@ -122,7 +124,7 @@ export class RunSession implements Decidable {
   }
 
   /** Notes that a remedy holds the lock, or what it has left behind. */
-  lend(borrower: Borrower | undefined, ended?: Remedy): void {
+  lend(borrower: Borrower | undefined, ended?: FinishedRemedy): void {
     this.lentTo = borrower
     if (ended) this.remedies = [...this.remedies, ended]
     this.#refresh()
@@ -183,8 +185,11 @@ export class RunSession implements Decidable {
     return this.loaded?.hash ?? ''
   }
 
-  compareWithRunbook(loaded: LoadedRun, { rollingBack, rollbackFailed }: Waiting): Promise<Reload | string> {
-    return compareWithRunbook({
+  async compareWithRunbook(
+    loaded: LoadedRun,
+    { rollingBack, rollbackFailed }: Waiting,
+  ): Promise<Reload | string> {
+    const compared = await compareWithRunbook({
       run: this.identity,
       loaded,
       state: this.state(),
@@ -192,6 +197,8 @@ export class RunSession implements Decidable {
       given: this.givenInputs,
       mayEditUndo: rollingBack || rollbackFailed === true,
     })
+    if (typeof compared !== 'string') this.corrected.set(compared, compared.loaded)
+    return compared
   }
 
   note(content: NewEntry): void {
@@ -351,7 +358,7 @@ export class RunSession implements Decidable {
       inputs: this.loaded?.inputs ?? {},
       view: this.#viewNow,
       ...defined({ plan: plan?.sha256, paused: this.#pause, queuedBehind: this.#queuedBehind }),
-      ...defined({ idle: this.idle, lentTo: this.lentTo }),
+      ...defined({ idle: this.idle, lentTo: this.lentTo, under: this.loaded?.under?.run }),
       cancelRequested: this.cancelRequested,
       ...(this.untold.size > 0 && {
         untold: [...this.untold].map(([channel, reason]) => ({ channel, reason })),

@@ -28,7 +28,7 @@ import { keepEvidence } from './keep-evidence.ts'
 import { leaseTargetsOf } from './marks.ts'
 import { fewNames } from '../interpreter/loop-limits.ts'
 import { nothingYet } from '../interpreter/memory.ts'
-import type { OverrideRequest, Remedy, RunState, StepStatus } from '../contract/ports.ts'
+import type { OverrideRequest, FinishedRemedy, RunState, StepStatus } from '../contract/ports.ts'
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
 import { holdLock, type Release } from './run-lock.ts'
 import { overridesText } from '../interpreter/override.ts'
@@ -54,7 +54,7 @@ export interface Carried {
   /** The availability so far, if it is measured. */
   readonly measured?: Availability
   readonly down?: readonly DownMember[]
-  readonly remedies?: readonly Remedy[]
+  readonly remedies?: readonly FinishedRemedy[]
 }
 
 type LoadActivities = { readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun> }
@@ -228,7 +228,10 @@ function handOverOf(
       ...(session.remedies.length > 0 && { remedies: session.remedies }),
       journal: session.journal.carried(),
     })
-  const continued = makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })
+  const continued = (...args: Parameters<typeof runWorkflow>) => {
+    const memo = { ...workflowInfo().memo, startedMs: carried.startedMs }
+    return makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout, memo })(...args)
+  }
   return {
     canContinueAsNew: (state, loaded) => canBeHandedOver(input, handedOver(state, loaded)),
     // Returns if an update or cancellation arrives while the probe stops, because the new execution would not see it.

@@ -7,6 +7,7 @@ import {
   scheduleActivity,
   sleep,
 } from '@temporalio/workflow'
+import type { Person } from '../../dsl/policy/person.ts'
 import { commandsIn } from '../../dsl/program/named-command.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
@@ -23,7 +24,7 @@ import type {
   Notice,
   Ports,
   Reload,
-  Remedy,
+  FinishedRemedy,
   RunIdentity,
   RunState,
   RunView,
@@ -145,7 +146,7 @@ export class TemporalPorts implements Ports {
     return condition(() => this.#session.lentTo === undefined)
   }
 
-  remedies(): readonly Remedy[] {
+  remedies(): readonly FinishedRemedy[] {
     return this.#session.remedies
   }
 
@@ -218,15 +219,24 @@ export class TemporalPorts implements Ports {
     return this.#inTurn(() => this.#decide(waiting))
   }
 
-  reload(reload: Reload, by: string, state: () => RunState): Promise<string> {
-    return this.#inTurn(() => this.#reload(reload, by, { ...state(), ...reload.state }))
+  reload(reload: Reload, author: Person, state: () => RunState): Promise<string> {
+    return this.#inTurn(() => this.#reload(reload, author, { ...state(), ...reload.state }))
   }
 
-  async #reload({ loaded, difference }: Reload, by: string, state: RunState): Promise<string> {
+  async #reload(reload: Reload, { by, signer }: Person, state: RunState): Promise<string> {
     const session = this.#session
+    const [loaded, { difference }] = [session.corrected.get(reload), reload]
+    if (loaded === undefined) throw new Error('A reload did not come from this run.')
     if (!this.#handOver.canContinueAsNew(state, loaded))
       return 'Its results exceed the 2 MiB that Temporal can hand over.'
-    const why = await recordReload({ run: session.identity, ask: state.asks ?? 0, by, loaded, difference })
+    const why = await recordReload({
+      run: session.identity,
+      ask: state.asks ?? 0,
+      by,
+      signer,
+      loaded,
+      difference,
+    })
     if (why !== undefined) return why
     for (;;) {
       await this.#whilePaused()

@@ -11,8 +11,12 @@ import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
 import type { Harm } from '../../../dsl/program/harm.ts'
 import type { Json, RetrySpec } from '../../../dsl/program/program.ts'
 import { type Values, defined } from '../../../dsl/util/json.ts'
-import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows/contract/ports.ts'
-import type { RunStatus } from '../../../workflows/contract/run-api.ts'
+import type {
+  ElsewhereRequest,
+  Override,
+  RunIdentity,
+  WaitingRun,
+} from '../../../workflows/contract/ports.ts'
 import type { Answer } from '../../common/answer.ts'
 import { InputError } from '../../common/failure.ts'
 import type { HttpAnswer, HttpRequest } from '../../common/http/client.ts'
@@ -103,7 +107,7 @@ export interface ActionContext extends SystemClients {
    */
   readonly tryPlan?: TryPlan
   /** Returns the run that holds a cluster's lock while it waits for a person. Available only in a worker. */
-  readonly findWaitingRun?: (cluster: string) => Promise<RunStatus | undefined>
+  readonly findWaitingRun?: (cluster: string) => Promise<WaitingRun | undefined>
   /** Available only in a worker. */
   readonly runs?: RecordedRuns | undefined
   /** The worker's state directory. */

@@ -1,7 +1,7 @@
-import { evaluate, render } from '../expression/expression.ts'
+import { evaluate, render } from './expression.ts'
 import { orElse } from '../util/attempt.ts'
 import { isRecord, type Json, mapValues, type Values } from '../util/json.ts'
-import type { Expression, FilePart, Template } from './program.ts'
+import type { Expression, FilePart, Template } from '../program/program.ts'
 
 /**
  * Converts a part of a program back to the values of its runbook, without positions. With `values`, each expression
