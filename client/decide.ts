@@ -30,19 +30,21 @@ export async function decide(
   { keys = connection.keys?.(), updateId = randomUUID() }: DecideOptions = {},
 ): Promise<UpdateAnswer> {
   const handle = connection.client.workflow.getHandle(id)
+  // A reload retraces every finished step.
+  const timeoutMs = argument.reload ? 12 * DECISION_TIMEOUT_MS : DECISION_TIMEOUT_MS
   try {
     const run = (keys?.key ?? keys?.owner) && { id, key: await keyOfRun(connection, id) }
     return await connection.ask(() => {
       const signed = run && decisionStatement({ run, decision, update: updateId, argument })
       const args: [UpdateArgument] = [{ ...argument, ...(signed && signaturesOf(signed, keys)) }]
       return handle.executeUpdate<UpdateAnswer, [UpdateArgument]>(decision, { args, updateId })
-    }, DECISION_TIMEOUT_MS)
+    }, timeoutMs)
   } catch (error) {
     if (error instanceof WorkflowUpdateFailedError) throw new Rejected(error.cause?.message ?? error.message)
     if (isNotFound(error)) throw new Rejected(`Run ${id} has finished and no longer accepts decisions.`)
     if (isTimeout(error)) {
       throw new Unreachable(
-        `No worker picked up the decision for ${id} within ${DECISION_TIMEOUT_MS / 1000} s. A worker (\`quorate worker\`) may still process it later. Check \`quorate show ${id}\` before you decide again.`,
+        `No worker picked up the decision for ${id} within ${timeoutMs / 1000} s. A worker (\`quorate worker\`) may still process it later. Check \`quorate show ${id}\` before you decide again.`,
       )
     }
     throw error
