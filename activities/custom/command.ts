@@ -1,6 +1,7 @@
 import { WrongResult } from '../../dsl/program/returned.ts'
 import type { Json } from '../../dsl/util/json.ts'
 import type { OnPrint } from '../common/output-piece.ts'
+import { inShell, shellScript } from '../common/shell-script.ts'
 import type { ActionContext, OutputSource } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
@@ -68,7 +69,11 @@ export const withOutputShown = <Ended>(
 /** Runs a command only once, even if the connection or the worker fails partway through. */
 export async function runChanging(asked: CustomCommand, context: ActionContext): Promise<Result> {
   const { argv, ...command } = asked.command
-  const limited = { shown: argv, ...command, argv: ['timeout', ...limitsOf(context.timeoutMs), ...argv] }
+  const limited = {
+    shown: argv,
+    ...command,
+    argv: ['timeout', ...limitsOf(context.timeoutMs), ...keepingOutput(argv)],
+  }
   const { signal } = context
   const redactor = secrets.including(command.received)
   const job = withOutputShown(context, { host: asked.host, received: command.received }, (onPrint) =>
@@ -84,6 +89,17 @@ export async function runChanging(asked: CustomCommand, context: ActionContext):
     )
   return resultOf(asked, ended)
 }
+
+const withPipes = shellScript('custom/with-pipes.sh')
+
+/**
+ * A job prints to files, and `>/dev/stderr` opens such a file again and empties it. Source: proc_pid_fd(5). Other
+ * commands get no pipes, because a daemon that one starts would hold them open.
+ */
+const keepingOutput = (argv: readonly string[]): readonly string[] =>
+  argv.some((word) => /\/(dev\/std(out|err)|(dev|proc\/self)\/fd\/[12])\b/.test(word))
+    ? inShell('pipes', withPipes, ...argv)
+    : argv
 
 /** The exit code of timeout(1) when it kills the command. */
 const timedOut = 124

@@ -28,6 +28,16 @@ const read = (input: object) => hostRunRead.prepare({ host: 'a', ...input }).run
 const change = (input: object, ...given: Parameters<typeof contextFor>) =>
   hostRunChange.prepare({ host: 'a', ...input }).run(contextFor(...given) as never)
 
+test('a change that writes to /dev/stdout or /dev/stderr keeps what it printed before', async () => {
+  expect(await change({ run: 'cat; echo b >/dev/stdout', stdin: 'a\n' })).toEqual({
+    exitCode: 0,
+    returned: 'a\nb',
+  })
+  await expect(change({ run: 'echo first >&2; echo second >/dev/stderr; exit 7' })).rejects.toThrow(
+    /code 7\. Output: first\nsecond/,
+  )
+})
+
 const odd = `it's "$HOME" \`id\` ; \\n ‹é›`
 
 test.each<[name: string, input: object, output: unknown]>([
