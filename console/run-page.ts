@@ -217,7 +217,7 @@ export async function decideOnRun(visit: Visit, id: string): Promise<SiteRespons
   }
   const { isEdited, message } = await decide(connection, id, decision, argument)
   if (!isEdited) return back
-  return page('The runbook has been edited', [
+  return page('Files have been edited', [
     html`<div class="card">${linesHtml(textLines(message))}</div>`,
     html`<p><a href="${consolePage('', 'live', id)}">Back to the run</a></p>`,
   ])

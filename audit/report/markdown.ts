@@ -87,7 +87,7 @@ function line(text: Text): string {
 
 /** Formats text as inline code. */
 function span(text: string): string {
-  const content = visibleLine(truncatedWithCount(text, 2000)).replace(/ +/g, ' ').trim()
+  const content = visibleLine(truncatedWithCount(text, 2000)).trim()
   if (content === '') return '(empty)'
   const fence = '`'.repeat(longestTicks(content) + 1)
   return fence.length === 1 ? `\`${content}\`` : `${fence} ${content} ${fence}`

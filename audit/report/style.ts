@@ -25,7 +25,7 @@ li{margin:.15rem 0;overflow-wrap:anywhere}
 a{color:var(--link);text-underline-offset:.15em}
 :focus-visible{outline:2px solid var(--link);outline-offset:2px;border-radius:2px}
 code,pre,.mono{font-family:ui-monospace,"DejaVu Sans Mono",Menlo,Consolas,monospace;font-size:.87em}
-code{overflow-wrap:anywhere;background:var(--shade);border-radius:4px;padding:.08em .3em}
+code{white-space:pre-wrap;overflow-wrap:anywhere;background:var(--shade);border-radius:4px;padding:.08em .3em}
 pre{white-space:pre-wrap;overflow-wrap:anywhere;background:var(--shade);border:1px solid var(--line);border-radius:6px;margin:.4rem 0;padding:.5rem .7rem;overflow:clip;line-height:1.35}
 pre.table{white-space:pre;overflow-x:auto}
 dl{display:grid;grid-template-columns:minmax(7rem,max-content) 1fr;gap:.35rem 1.5rem;margin:.8rem 0}

@@ -92,7 +92,7 @@ test('repeats the request of a run that was refused, except for its approvals', 
 test('says what is repeated and what is not, without secrets or control characters', () => {
   const past = { ...runWith({ soak: '90s', note: 'password=hunter22 \u001b[2J' }), overrides: ['health'] }
   expect(repeatInputs(past, program, {}).lines).toEqual([
-    "Like tidy-1: tidy -c demo -i soak=1m30s -i 'note=password=‹redacted password›  [2J'",
+    "Like tidy-1: tidy -c demo -i soak=1m30s -i 'note=password=‹redacted password› '",
     'Its --override health is not repeated.',
   ])
 })

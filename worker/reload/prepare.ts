@@ -10,7 +10,7 @@ import { canonicalText } from '../../dsl/util/canonical.ts'
 import { defined, type Json, mapIn, mapValues, own, type Values } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { RunIdentity } from '../../workflows/contract/ports.ts'
-import type { LoadedRun, PreparedReload, ReloadRequest } from '../../workflows/contract/run-api.ts'
+import type { Edits, LoadedRun, PreparedReload, ReloadRequest } from '../../workflows/contract/run-api.ts'
 import { initialValues } from '../../workflows/interpreter/initial-values.ts'
 import type { WorkerParts } from '../parts.ts'
 import { compiledOnce } from '../runbooks/compiled-once.ts'
@@ -70,12 +70,24 @@ export const digestOfVersion = ({ program, inputs, inventory }: Version): string
 export const compileNow = async (runbook: string, { runbooks, catalogue }: WorkerParts) =>
   compiledOnce(runbook, await readRunbooks(runbooks), catalogue)
 
-/** True if a run's runbook has been edited since the run loaded it, or can no longer be loaded. */
-export const hasRunbookChanged = (run: RunIdentity, parts: WorkerParts): Promise<boolean> =>
-  compileNow(run.runbook, parts).then(
-    ({ hash }) => hash !== run.hash,
-    () => true,
-  )
+/** Compares a run with the worker's files. A runbook that can no longer be loaded counts as edited. */
+export async function findEdits(
+  run: RunIdentity,
+  actions: Program['actions'],
+  parts: WorkerParts,
+): Promise<Edits> {
+  const now = await compileNow(run.runbook, parts).catch(() => undefined)
+  const edited = Object.values(actions).flatMap(({ name, version: before }) => {
+    const { version } = parts.catalogue.get(name) ?? {}
+    return before && version && canonicalText(before) !== canonicalText(version)
+      ? [[name, version] as const]
+      : []
+  })
+  return {
+    runbook: !now || digestOf({ ...now.program, actions }) !== run.hash,
+    actions: Object.fromEntries(edited),
+  }
+}
 
 /** Repeats the checks of a start. The run keeps its requester, its lock and the behaviour of its release. */
 async function loadAgain(

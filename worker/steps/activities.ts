@@ -61,7 +61,7 @@ import { notifyChannels } from '../notifications/notify.ts'
 import { actionNamed, checkCommands, planningFor } from '../start/try-plan.ts'
 import { preflight } from '../start/preflight.ts'
 import { adoptReload } from '../reload/adopt.ts'
-import { hasRunbookChanged, prepareReload } from '../reload/prepare.ts'
+import { findEdits, prepareReload } from '../reload/prepare.ts'
 import { unpacked } from '../../workflows/run/packed.ts'
 import { recordEvidence } from '../record/put-on-record.ts'
 import type { WorkerParts } from '../parts.ts'
@@ -108,9 +108,9 @@ function openActivities(options: ActivityOptions) {
     'quorate.decision': (check: DecisionCheck) =>
       withRedaction(async () => {
         const verdict = await checkDecision(authority, check, tellEverybody)
-        const isPlainRetry = check.decision === 'retry' && !check.argument.reload && verdict.why === undefined
-        return isPlainRetry && (await hasRunbookChanged(check.run, options))
-          ? { ...verdict, isEdited: true }
+        const { run, actions } = check
+        return actions && verdict.why === undefined
+          ? { ...verdict, edits: await findEdits(run, actions, options) }
           : verdict
       }),
     'quorate.ticket': (request: ElsewhereRequest) => withRedaction(() => gate.useTicket(request)),

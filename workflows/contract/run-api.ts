@@ -9,7 +9,7 @@ import type { Requirement } from '../../dsl/policy/rules.ts'
 import type { Signature, StartProof } from '../../dsl/policy/signed.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
 import type { LockAddress } from '../../dsl/program/lock.ts'
-import type { Json, Program } from '../../dsl/program/program.ts'
+import type { ActionVersion, Json, Program } from '../../dsl/program/program.ts'
 import type { LockHolder, LockMemo } from './lock.ts'
 import type { RunFlags } from './old-histories.ts'
 import type { DecisionEntry, EvidenceEntry } from './evidence-entry.ts'
@@ -83,6 +83,8 @@ export interface DecisionCheck {
   readonly approval?: Pick<Approval, 'by' | 'required'> & Covered
   /** The policy of the run. */
   readonly policy?: Policy
+  /** For a plain `retry`: the actions of the run's program, so that the worker looks for edits. */
+  readonly actions?: Program['actions']
   /** The people from whom an approver must differ. */
   readonly others?: readonly Person[]
 }
@@ -94,8 +96,15 @@ export interface DecisionVerdict {
   readonly needsOwner?: true
   /** The signer who vouches for the user. */
   readonly signer?: string
-  /** Set for a `retry` if the runbook has been edited since the run loaded it. */
-  readonly isEdited?: true
+  /** Set if the check has `actions`. */
+  readonly edits?: Edits
+}
+
+/** What has been edited since a run loaded its program. */
+export interface Edits {
+  readonly runbook: boolean
+  /** The current versions of the custom actions that differ. */
+  readonly actions: Readonly<Record<string, ActionVersion>>
 }
 
 export type PreparedReload = Reload & { readonly loaded: LoadedRun }
@@ -139,7 +148,7 @@ export interface UpdateAnswer {
   readonly brief?: string
   /** The number of approvals still required, if any. */
   readonly missing?: number
-  /** Set if a `retry` uses the run's own program, although the runbook has been edited. */
+  /** Set for a plain `retry` if the runbook or one of its actions has been edited. */
   readonly isEdited?: true
 }
 

@@ -5,7 +5,7 @@ import { answerText, checkAnswer } from '../../dsl/program/answer.ts'
 import { asText } from '../../dsl/expression/expression.ts'
 import { defined, type Json } from '../../dsl/util/json.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
-import type { DecisionVerdict, LoadedRun, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
+import type { DecisionVerdict, Edits, LoadedRun, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 import type { DecisionEntry, NewEntry } from '../contract/evidence-entry.ts'
 import type { Journal } from './journal.ts'
 import { notOffered, type RunSituation, whyNoReload } from './offers.ts'
@@ -35,6 +35,7 @@ export interface Decidable extends RunSituation {
   decide(decision: Decision): number
   /** Returns the corrected runbook, or why the run cannot go on with it. */
   compareWithRunbook(loaded: LoadedRun, waiting: Waiting): Promise<Reload | string>
+  describeEdits(edits: Edits): readonly string[]
   pause(person: Person, reason: string): void
   /** Records who is about to cancel the run. */
   cancelling(person: Person): void
@@ -169,7 +170,7 @@ function handle(
   const checked = spec && checkAnswer(spec, argument.value)
   const wrongValue = checked?.ok === false ? checked.message : undefined
   const conclude = (verdict: DecisionVerdict, reload?: Reload): UpdateAnswer => {
-    const { why, needsOwner, signer: vouching, isEdited } = verdict
+    const { why, needsOwner, signer: vouching, edits } = verdict
     if (why !== undefined && needsOwner) {
       const held = defined({ typed: argument.typed, value: argument.value, reload: argument.reload })
       const waits = `${heldText(identity.id, run.journal.next)} ${why}`
@@ -190,10 +191,14 @@ function handle(
       ...(recorded !== undefined && { value: recorded }),
       outcome: 'accepted',
     })
-    const edited = isEdited && waiting?.canReload && { isEdited }
+    const edited = edits ? run.describeEdits(edits) : []
     const isHeld = run.paused && ['approve', 'retry', 'skip', 'rollback'].includes(name) && !reload
-    const notes = present([edited && editedText, isHeld && 'The run is paused, and goes on after "resume".'])
-    return { ...answer, message: [answer.message, ...notes].join(' '), ...edited }
+    const notes = present([...edited, isHeld && 'The run is paused, and goes on after "resume".'])
+    return {
+      ...answer,
+      message: [answer.message, ...notes].join(' '),
+      ...(edited.length > 0 && { isEdited: true }),
+    }
   }
   const why = signature.ok ? (whyRefused(run, { name, argument, author }) ?? wrongValue) : signature.why
   if (why !== undefined || !hasChange(policy ? 'workers-check-decisions' : 'workers-check-every-decision'))
@@ -211,6 +216,10 @@ function handle(
     update,
     argument: sent,
     ...defined({ policy, step, others }),
+    ...(name === 'retry' &&
+      !sent.reload &&
+      question?.canReload &&
+      run.loaded && { actions: run.loaded.program.actions }),
   }
   // The run may continue while the worker checks the decision.
   const bound = { ...argument, ...defined({ ask: question?.ask }) }
@@ -229,9 +238,6 @@ function handle(
       )
   })
 }
-
-const editedText =
-  'The runbook or one of its actions has been edited. A plain retry keeps the steps that the run has loaded; `quorate retry --reload` goes on with the edited ones.'
 
 const notReloaded = (why: string): string =>
   `The runbook was not reloaded, and the run is still waiting. ${why}`

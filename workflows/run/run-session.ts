@@ -23,7 +23,7 @@ import type {
   StepView,
   Waiting,
 } from '../contract/ports.ts'
-import type { LoadedRun, NamedUser, RunResult, RunStatus } from '../contract/run-api.ts'
+import type { Edits, LoadedRun, NamedUser, RunResult, RunStatus } from '../contract/run-api.ts'
 import { type CarriedJournal, Journal } from '../decisions/journal.ts'
 import { offered } from '../decisions/offers.ts'
 import { unconfirmedOf } from '../decisions/unconfirmed.ts'
@@ -33,6 +33,7 @@ import type { StepFailure } from '../interpreter/failure.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import { checklist } from './checklist.ts'
 import { approveByConsent } from './consent.ts'
+import { editNotes } from './edit-notes.ts'
 import { PhasePublisher } from './phase-publisher.ts'
 import { askedEntry, withTerms } from './questions.ts'
 import { compareWithRunbook } from './reload-activities.ts'
@@ -199,6 +200,10 @@ export class RunSession implements Decidable {
     })
     if (typeof compared !== 'string') this.corrected.set(compared, compared.loaded)
     return compared
+  }
+
+  describeEdits(edits: Edits): readonly string[] {
+    return this.loaded ? editNotes({ ...this.loaded, requestedHash: memoOf().hash }, edits) : []
   }
 
   note(content: NewEntry): void {

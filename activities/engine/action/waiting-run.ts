@@ -63,8 +63,8 @@ function underLock(remedy: FindingRemedy, { run, inputs, under }: WaitingRun): F
     }
   const command = `${remedy.command} ${typed(['--under', under ?? run.id])}`
   if (under === undefined) return { ...remedy, command }
-  const first = `First end run ${run.id}, a remedy that has borrowed the lock: \`${typed(['quorate', 'show', run.id])}\`.`
-  return { ...remedy, kind: 'person', command, text: sentences(first, remedy.text) }
+  const first = `Before that, end run ${run.id}, a remedy that has borrowed the lock: \`${typed(['quorate', 'show', run.id])}\`.`
+  return { ...remedy, kind: 'person', command, text: sentences(remedy.text, first) }
 }
 
 function findingAbout({ run, by, view: { waiting }, paused, startedMs, under }: WaitingRun): Finding {
