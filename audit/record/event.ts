@@ -63,6 +63,7 @@ export interface EventData {
     readonly with: Json
     readonly undo: boolean
     readonly gate?: string
+    readonly script?: string
   }
   readonly 'action.found': { readonly output: Json } & Timed
   readonly 'action.done': { readonly output: Json } & Timed & Polled

@@ -152,6 +152,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       with: 'input of the action',
       undo: 'whether the action is part of a rollback',
       gate: 'the condition that a gate polls for',
+      script: 'SHA-256 of what a custom action runs, and where',
     },
   },
   'action.found': {

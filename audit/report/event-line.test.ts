@@ -147,7 +147,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   [
     'person.refused',
     { entry: { by: 'ben', decision: 'approve', why: 'not yours' } },
-    'ben (unverified) was not allowed to decide approve: not yours',
+    'refused: ben (unverified) tried to decide approve: not yours',
   ],
   ['person.unanswered', { entry: { message: 'after 1 h' } }, 'no decision before the timeout: after 1 h'],
   ['person.decided', { entry: null }, 'an unknown user decided'],

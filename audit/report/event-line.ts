@@ -59,8 +59,8 @@ function sentence(event: AuditEvent): string {
     case 'run.measured':
       return `the cluster's availability was measured`
     case 'action.begun': {
-      const { undo, effect, gate } = event.data
-      return `${action}: ${undo ? 'rollback ' : ''}started (${effect})${gate === undefined ? '' : `, polling until ${gate}`}`
+      const { undo, effect, gate, script } = event.data
+      return `${action}: ${undo ? 'rollback ' : ''}started (${effect}${script ? `, script ${script.slice(0, 12)}` : ''})${gate === undefined ? '' : `, polling until ${gate}`}`
     }
     case 'action.found':
       return `${action}: already in place (${lasted(event.data.ms)})`
@@ -104,7 +104,7 @@ function sentence(event: AuditEvent): string {
     case 'person.decided':
       return decision('decided', entry, entry['comment'])
     case 'person.refused':
-      return decision('was not allowed to decide', entry, entry['why'])
+      return `refused: ${decision('tried to decide', entry, entry['why'])}`
     case 'person.unanswered':
       return `no decision before the timeout${after(entry['message'])}`
     case 'history.copied': {

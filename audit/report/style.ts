@@ -35,7 +35,7 @@ dd p:first-child,dd ul:first-child{margin-top:0}
 .muted,dt,.note,.aside,.under{color:var(--muted)}
 .note,.aside{font-size:.92em}.aside{margin-left:.5rem}
 .under{font-weight:400;font-size:.86em;overflow-wrap:anywhere}
-.lines{white-space:pre-line}.exact{white-space:pre-wrap}
+.lines,.exact{white-space:pre-wrap}
 .lead{font-size:1.12rem}.state{font-weight:600}
 .hidden,.skip:not(:focus){position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%);white-space:nowrap}
 

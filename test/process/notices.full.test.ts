@@ -95,7 +95,7 @@ test('a run that has continued as new reminds of its question, refuses a wrong v
   expect((await quorate('answer', run.id, '--value', 'etcd-1')).out).toContain('Accepted: answer “etcd-1”')
   expect(await run.handle.result()).toMatchObject({ outputs: { host: 'h1', by: 'ada' } })
   expect((await quorate('audit', 'show', run.id)).out).toMatch(
-    /eve \(unverified\) was not allowed to decide answer “etcd-9”.*ada \(unverified\) decided answer “etcd-1”/s,
+    /refused: eve \(unverified\) tried to decide answer “etcd-9”.*ada \(unverified\) decided answer “etcd-1”/s,
   )
 })
 

@@ -70,7 +70,7 @@ export const digestOfVersion = ({ program, inputs, inventory }: Version): string
 export const compileNow = async (runbook: string, { runbooks, catalogue }: WorkerParts) =>
   compiledOnce(runbook, await readRunbooks(runbooks), catalogue)
 
-/** Compares a run with the worker's files. A runbook that can no longer be loaded counts as edited. */
+/** Compares a run with the worker's files. */
 export async function findEdits(
   run: RunIdentity,
   actions: Program['actions'],
@@ -84,7 +84,7 @@ export async function findEdits(
       : []
   })
   return {
-    runbook: !now || digestOf({ ...now.program, actions }) !== run.hash,
+    runbook: now ? digestOf({ ...now.program, actions }) !== run.hash : 'broken',
     actions: Object.fromEntries(edited),
   }
 }

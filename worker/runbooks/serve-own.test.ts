@@ -45,12 +45,12 @@ const approval = '{ approve: { message: Go? } }, '
 
 test.each<[string, string | undefined, object, string, RegExp | undefined]>([
   ['its program', program, {}, '', undefined],
-  ['its program, before an approval', program, {}, approval, /has another program/],
-  ['its program, under a policy', program, { policy: {} }, '', /has another program/],
-  ['its program, after a plan', program, { plan: {} }, '', /has another program/],
+  ['its program, before an approval', program, {}, approval, /has an edited one/],
+  ['its program, under a policy', program, { policy: {} }, '', /has an edited one/],
+  ['its program, after a plan', program, { plan: {} }, '', /has an edited one/],
   ['its texts', `# new\n${action.replaceAll(': d', ': e')}`, { policy: {} }, approval, undefined],
-  ['its effect', action.replace('read', 'change'), {}, '', /has another declaration/],
-  ['an output', action.replace('why:', 'how:'), {}, '', /has another declaration/],
+  ['its effect', action.replace('read', 'change'), {}, '', /has another effect, input or output/],
+  ['an output', action.replace('why:', 'how:'), {}, '', /has another effect, input or output/],
   ['a mistake', action.replace('read', 'raed'), {}, '', /look\.yaml has errors/],
   ['its removal', undefined, {}, '', /which the worker on .* lacks/],
 ])('an open run meets an edit of an action: %s', async (_, edited, context, before, refusal) => {

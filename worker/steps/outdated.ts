@@ -64,7 +64,10 @@ function whatWasEdited(name: string, catalogue: WorkerParts['catalogue'], { pinn
       fix: 'Add its file to QUORATE_ACTIONS, and retry.',
     }
   return {
-    what: `the action ${name} as it was at its start, but ${worker} has another ${part}`,
+    what:
+      part === 'declaration'
+        ? `the action ${name} as it was at its start, but ${worker} has another effect, input or output for it`
+        : `the script of ${name} that may have been reviewed or approved, but ${worker} has an edited one`,
     fix: 'Restore its file and retry, or go on with the edited action: `quorate retry --reload`.',
   }
 }

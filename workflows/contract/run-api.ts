@@ -102,7 +102,8 @@ export interface DecisionVerdict {
 
 /** What has been edited since a run loaded its program. */
 export interface Edits {
-  readonly runbook: boolean
+  /** `broken`: it no longer compiles, which can be due to one of its actions. */
+  readonly runbook: boolean | 'broken'
   /** The current versions of the custom actions that differ. */
   readonly actions: Readonly<Record<string, ActionVersion>>
 }

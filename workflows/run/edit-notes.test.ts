@@ -6,6 +6,12 @@ const version = { declaration: 'd', program: 'p' }
 const own = { ...program('p', [uses('a', 'do')]), actions: { do: action('do', 'change', { version }) } }
 
 test.each<[string, object, object, RegExp]>([
+  [
+    'a file, which broke it',
+    {},
+    { runbook: 'broken' },
+    /^The runbook or one of its actions .* cannot read\.$/,
+  ],
   ['the runbook', {}, { runbook: true }, /keeps the steps .* --reload`\.$/],
   [
     'a script',

@@ -16,10 +16,12 @@ export function editNotes(
   const names = Object.keys(actions)
   const [refused, used] = [names.filter(isRefused), names.filter((name) => !isRefused(name))]
   return present([
-    runbook && 'The runbook has been edited, but the run keeps the steps that it has loaded.',
+    runbook === 'broken' &&
+      'The runbook or one of its actions is missing or has errors; see `quorate lint`. The run keeps the steps that it has loaded, but refuses one whose action it cannot read.',
+    runbook === true && 'The runbook has been edited, but the run keeps the steps that it has loaded.',
     refused.length > 0 &&
       `The file of ${listed(refused, 5)} has been edited, so a step that uses it is refused.`,
-    (runbook || refused.length > 0) && 'To go on with the edit, use `quorate retry --reload`.',
+    (runbook === true || refused.length > 0) && 'To go on with the edit, use `quorate retry --reload`.',
     used.length > 0 && `The script of ${listed(used, 5)} has been edited, and the run now uses the new one.`,
   ])
 }

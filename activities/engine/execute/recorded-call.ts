@@ -20,7 +20,7 @@ export interface ActionEnd {
 export type RecordedCall = ReturnType<typeof recordedCall>
 
 interface Call extends Recorded {
-  readonly action: Pick<Action, 'name' | 'effect' | 'recovery'>
+  readonly action: Pick<Action, 'name' | 'effect' | 'recovery' | 'version'>
   readonly request: ActionRequest
   readonly wait: OutageWait
 }
@@ -163,7 +163,7 @@ function beginning({ action, request }: Call): EventData['action.begun'] {
     effect: action.effect,
     with: asJson(request.with),
     undo: request.undo,
-    ...(gate && { gate: gate.until.source }),
+    ...defined({ gate: gate?.until.source, script: action.version?.program }),
   }
 }
 
