@@ -204,7 +204,7 @@ steps:
     await ada.getByLabel('until').fill(released)
     await button(ada, 'Plan').click()
     await button(ada, /^Start/).click()
-    const first = 'work h1 | <b>one</b> ‹1B›[2J password=‹redacted password›'
+    const first = 'work h1 | <b>one</b>  password=‹redacted password›'
     await ada.getByText(first).waitFor()
     await expectUsable(ada, 'output-phone')
     const id = ada.url().split('/').at(-1) ?? ''
