@@ -58,13 +58,13 @@ test('an action that was just begun is sound, and so is the runbook that uses it
 })
 
 test('`quorate init` keeps every file that exists, and writes nothing past an obstacle', async () => {
-  const init = async () => JSON.parse((await quorate('init', at('repository'), '--json')).out)
+  const init = async () => JSON.parse((await quorate('init', at('initialized'), '--json')).out)
   const [runbook, test] = (await init()).written
   writeFileSync(runbook, 'mine')
   rmSync(test)
-  rmSync(at('repository', 'README.md'))
+  rmSync(at('initialized', 'README.md'))
   expect(await init()).toEqual({
-    written: [at('repository', 'README.md')],
+    written: [at('initialized', 'README.md')],
     kept: expect.arrayContaining([runbook]),
   })
   expect(readFileSync(runbook, 'utf8')).toBe('mine')

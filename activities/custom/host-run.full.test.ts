@@ -189,5 +189,5 @@ test('colours inside a secret do not let it into a result or a message', async (
   expect(await read({ run, secrets })).toMatchObject({
     returned: expect.stringMatching(/^‹redacted [^›]*›$/),
   })
-  await expect(change({ run: `${run} >&2; exit 7`, secrets })).rejects.toThrow(/Output: ‹redacted [^›]*›\n/)
+  await expect(change({ run: `${run} >&2; exit 7`, secrets })).rejects.toThrow(/Output: ‹redacted [^›]*›$/)
 })

@@ -2,7 +2,6 @@ import type { Plan } from '../../workflows/contract/plan.ts'
 import { type Command, type Invocation, type ExitCode, exitCodes } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { renderPlan } from '../view/plan-view.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, snapshotFlag } from '../files/read-inputs.ts'
 import { likeFlag, readRunbookAndInputs } from '../files/what-to-run.ts'
@@ -47,6 +46,7 @@ cluster's lock.
 
 export async function printPlan(plan: Plan, { flags, terminal }: Invocation): Promise<void> {
   const { planText } = await import('../../client/plan-file.ts')
+  const { renderPlan } = await import('../view/plan-view.ts')
   const { colour, live } = terminal
   // Files and pipes have no width, so allow plenty of columns for long commands.
   const columns = live ? Math.max(terminal.size().columns, 60) : 120

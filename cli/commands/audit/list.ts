@@ -2,7 +2,6 @@ import { identityText } from '../../../dsl/policy/person.ts'
 import { outcomeLabel, outcomes, sealText } from '../../../audit/report/words.ts'
 import type { ListedRun } from '../../../audit/report/listed.ts'
 import type { RunQuery } from '../../../audit/record/store.ts'
-import { recoveryInShort } from '../../../views/recovery.ts'
 import { elapsed, momentText } from '../../../dsl/util/duration.ts'
 import { type Command, type Flags, unknownName, type Invocation, UsageError } from '../../command.ts'
 import { limitOf, parseTimeFlag } from '../../flag-values.ts'
@@ -54,7 +53,7 @@ export const list: Command = {
       if (flags.on('json')) terminal.out(JSON.stringify({ total, runs }, null, 2))
       else if (total === 0) terminal.out('No matching runs in the audit log.')
       else {
-        terminal.out(listText(runs, availableWidth(terminal)))
+        terminal.out(await listText(runs, availableWidth(terminal)))
         if (total > runs.length)
           terminal.err(`${total - runs.length} more not shown. Raise --limit or add filters.`)
       }
@@ -132,7 +131,8 @@ function queryOf(flags: Flags): RunQuery {
 }
 
 /** Formats the table of runs. A recovery's summary is printed below its row. */
-function listText(runs: readonly ListedRun[], columns: number): string {
+async function listText(runs: readonly ListedRun[], columns: number): Promise<string> {
+  const { recoveryInShort } = await import('../../../views/recovery.ts')
   const heads = ['RUN', 'CLUSTER', 'STATE', 'START', 'TOOK', 'BY', 'SEALED']
   return table(heads, runs.map(rowOf), columns)
     .split('\n')
