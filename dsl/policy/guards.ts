@@ -25,6 +25,8 @@ const risks = {
    * members with good data.
    */
   data: 'the last correct copy of some keys may be lost, or a bad copy may spread, which would lose or alter acknowledged writes',
+  /** The policy's maintenance windows are open, and no freeze applies. Only its `emergency` role can override this. */
+  window: 'the change takes place when the team has agreed that none should',
   /** The last voting member is never removed. */
   last: null,
   /** No member is added or promoted if the cluster would lose quorum as a result. */
