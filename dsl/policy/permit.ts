@@ -116,19 +116,20 @@ const hostSelector: Selector = (terms, inventory) => {
   return (name) => included.has(name) && !excluded.has(name)
 }
 
-/** Returns the rules under `require` that apply to a run. One matching cluster or host is sufficient. */
+/** True if a rule that restricts runs applies to a target. One matching cluster or host is sufficient. */
+export const restricts = (rule: RuleScope, target: RunTarget, inventory: RuledInventory): boolean =>
+  fitsRunbook(rule, target) &&
+  (!rule.clusters || target.clusters.some(clusterSelector(rule.clusters, inventory))) &&
+  (!rule.hosts || target.hosts.some(hostSelector(rule.hosts, inventory)))
+
+/** Returns the rules under `require` that apply to a run. */
 export function requirementsFor(
   { require: rules = [] }: Policy,
   target: RunTarget,
   inventory: RuledInventory,
 ): readonly Requirement[] {
   return rules
-    .filter(
-      (rule) =>
-        fitsRunbook(rule, target) &&
-        (!rule.clusters || target.clusters.some(clusterSelector(rule.clusters, inventory))) &&
-        (!rule.hosts || target.hosts.some(hostSelector(rule.hosts, inventory))),
-    )
+    .filter((rule) => restricts(rule, target, inventory))
     .map(({ name, harm, roles, people }) => ({ name, harm, ...(roles && { roles }), people }))
 }
 

@@ -1,7 +1,17 @@
 import { z } from 'zod'
-import { chatGrantSchema, type Grant, grantSchema, oneOrMore, requirementSchema, roleName } from './rules.ts'
+import {
+  chatGrantSchema,
+  freezeRuleSchema,
+  type Grant,
+  grantSchema,
+  oneOrMore,
+  requirementSchema,
+  roleName,
+  windowRuleSchema,
+} from './rules.ts'
 import { type DecisionName, decisionNames } from './decision-names.ts'
 import { readShaped } from '../yaml/check-shape.ts'
+import { timeMistakes } from './rule-times.ts'
 import { isAmong, personOf } from './person.ts'
 import { suggest } from '../util/near.ts'
 import type { Checked } from '../yaml/problem.ts'
@@ -74,7 +84,10 @@ export const policySchema = z.strictObject({
           'User names. `ada` matches on every machine, `ada@laptop` only on that machine. Can be empty if the role has groups.',
         ),
     )
-    .describe('The users in each role. Steps refer to roles with `by`.'),
+    .describe(
+      'The users in each role. Steps refer to roles with `by`. Required unless the policy has `windows` or `freezes`.',
+    )
+    .default({}),
   groups: z
     .record(roleName, z.array(z.string().min(1).max(300)).min(1).max(100))
     .describe('The identity provider groups that grant each role in the console.')
@@ -110,6 +123,18 @@ export const policySchema = z.strictObject({
     .max(1000)
     .describe('Approvals that runs require, even if their runbooks do not request them.')
     .optional(),
+  windows: z
+    .array(windowRuleSchema)
+    .max(100)
+    .describe(
+      'Maintenance windows. A cluster that any of these rules match can only be disrupted while one of them is open.',
+    )
+    .optional(),
+  freezes: z
+    .array(freezeRuleSchema)
+    .max(100)
+    .describe('Change freezes: periods without disruptive runs, even if a window is open.')
+    .optional(),
   emergency: oneOrMoreRoles
     .describe(
       'The role that can approve alone, using a personal key and giving a reason. Everyone is notified.',
@@ -134,10 +159,18 @@ export function readPolicy(file: string, text: string): Checked<Policy> {
   const shaped = readShaped(file, text, policySchema, 'a policy')
   if (!shaped.ok) return { ok: false, problems: sortProblems(shaped.problems) }
   const { source, root } = shaped
+  if (['roles', 'windows', 'freezes'].every((key) => childOf(root, key) === undefined)) {
+    const message = 'A policy requires "roles", "windows" or "freezes".'
+    return { ok: false, problems: [problemAt(source, root.range, { code: 'MISSING', message })] }
+  }
   const policy = policyFrom(shaped.value)
-  const problems = [...unknownRoles(policy), ...unsignable(policy), ...conflicts(policy)].map(
-    ({ path, ...details }) =>
-      problemAt(source, nodeAt(root, path).range, { code: 'WRONG_VALUE', ...details }),
+  const problems = [
+    ...unknownRoles(policy),
+    ...unsignable(policy),
+    ...conflicts(policy),
+    ...timeMistakes(policy),
+  ].map(({ path, ...details }) =>
+    problemAt(source, nodeAt(root, path).range, { code: 'WRONG_VALUE', ...details }),
   )
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
   const people = entriesOf(childOf(root, 'roles')).flatMap(({ value }) => itemsOf(value))
@@ -152,7 +185,8 @@ export function readPolicy(file: string, text: string): Checked<Policy> {
 
 /** Fills in the defaults. */
 function policyFrom(given: z.output<typeof policySchema>): Policy {
-  const { roles, groups, signers, chat, allow, require, emergency, aliases, requireAsk } = given
+  const { roles, groups, signers, chat, allow, require, windows, freezes, emergency, aliases, requireAsk } =
+    given
   const { unsigned = signers && 'refuse', requesterApproves = signers && false } = given
   return {
     roles,
@@ -162,7 +196,7 @@ function policyFrom(given: z.output<typeof policySchema>): Policy {
         return needed === undefined ? [] : [[name, [needed].flat()]]
       }),
     ),
-    ...defined({ signers, unsigned, requesterApproves, groups, allow, require }),
+    ...defined({ signers, unsigned, requesterApproves, groups, allow, require, windows, freezes }),
     ...(emergency !== undefined && { emergency: [emergency].flat() }),
     ...defined({ aliases, requireAsk: requireAsk || undefined, chat }),
   }

@@ -21,6 +21,12 @@ export type Requirement = Readonly<
   Pick<z.output<typeof requirementSchema>, 'name' | 'harm' | 'roles' | 'people'>
 >
 
+/** A rule under `windows`. */
+export type WindowRule = Readonly<z.output<typeof windowRuleSchema>>
+
+/** A rule under `freezes`. */
+export type FreezeRule = Readonly<z.output<typeof freezeRuleSchema>>
+
 export const roleName = z.string().regex(/^[A-Za-z][A-Za-z0-9_-]*$/, {
   error: 'A role must start with a letter and contain only letters, digits, "_" and "-".',
 })
@@ -77,6 +83,36 @@ export const requirementSchema = z.strictObject({
     .describe('The roles that can give this approval. Default: all roles that can approve.')
     .optional(),
   people: z.int().min(1).max(20).describe('The number of approvers, excluding the requester.').default(1),
+})
+
+export const windowRuleSchema = z.strictObject({
+  ...scope,
+  open: z
+    .union([z.string(), z.array(z.string()).min(1).max(20)])
+    .transform((given): readonly string[] => [given].flat())
+    .describe(
+      'Up to 20 weekly times, such as `02:00-04:00`, `Sat,Sun 00:00-24:00` or `Mon-Fri 22:00-06:00`.',
+    ),
+  zone: z.string().describe('The time zone: `UTC`, or a name such as `Europe/Berlin`.'),
+})
+
+export const freezeRuleSchema = z.strictObject({
+  ...scope,
+  from: z
+    .string()
+    .describe('The first frozen day, such as `2027-12-20`, or a date and time. Default: immediately.')
+    .optional(),
+  until: z
+    .string()
+    .describe(
+      'The last frozen day, or the time at which the freeze ends, such as `2028-01-03 08:00`. Default: until the rule is removed.',
+    )
+    .optional(),
+  zone: z
+    .string()
+    .describe('The time zone of `from` and `until`. Required unless they end in Z or an offset.')
+    .optional(),
+  reason: z.string().min(1).max(300).describe('Shown to anyone whose run is refused or paused.').optional(),
 })
 
 export const chatGrantSchema = z.strictObject({

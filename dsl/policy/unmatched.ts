@@ -8,8 +8,8 @@ import type { Policy } from './policy.ts'
 export interface UnmatchedTerm {
   readonly message: string
   /**
-   * True if the typo permits more than intended. This applies to a typo in a requirement or in an exclusion under
-   * `allow`.
+   * True if the typo permits more than intended. This applies to a typo in a requirement, a window or a freeze,
+   * and in an exclusion under `allow`.
    */
   readonly permitsMore: boolean
 }
@@ -26,14 +26,14 @@ export function unmatchedTerms(
       Object.entries(inventory.clusters).some(([name, { labels = {} }]) => isSelected([term], name, labels)),
     hosts: (term: string) => hostsMatching(term, inventory).length > 0,
   }
-  return (['allow', 'require'] as const).flatMap((section) =>
+  return (['allow', 'require', 'windows', 'freezes'] as const).flatMap((section) =>
     (policy?.[section] ?? []).flatMap((rule) =>
       (['runbooks', 'clusters', 'hosts'] as const).flatMap((key) =>
         (rule[key] ?? [])
           .filter((term) => term !== '*' && !matches[key](term.replace(/^!/, '')))
           .map((term) => ({
             message: `In policy rule "${rule.name}", "${term}" does not match any ${key}.`,
-            permitsMore: (section === 'require') !== term.startsWith('!'),
+            permitsMore: (section !== 'allow') !== term.startsWith('!'),
           })),
       ),
     ),

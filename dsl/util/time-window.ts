@@ -1,4 +1,4 @@
-import { dayMs, minuteMs, type WallClock } from './time-zone.ts'
+import { clockChangeIn, dayMs, minuteMs, type WallClock } from './time-zone.ts'
 
 /** A time range that recurs on certain weekdays. A window that spans midnight belongs to the day on which it opens. */
 export interface TimeWindow {
@@ -39,23 +39,36 @@ function daysIn(range: string): readonly number[] {
 
 const timeOfDay = (text: string): number => (Number(text.slice(0, 2)) * 60 + Number(text.slice(3))) * minuteMs
 
-/** Searches over two weeks ahead, because a clock change can skip one occurrence of a weekly window. */
-const farthestMs = 15 * dayMs
+/** Searches go over two weeks ahead, because a clock change can skip one occurrence of a weekly window. */
+export const windowSearchMs = 15 * dayMs
+
+/** Returns the opening that includes `nowMs`, or the next one. */
+export function nextOpening(window: TimeWindow, clock: WallClock, nowMs: number): Opening {
+  const fromMs = firstMoment('open', [window], clock, nowMs)
+  if (fromMs === undefined) throw new Error('The window does not open within 15 days.')
+  const toMs = firstMoment('closed', [window], clock, fromMs)
+  return { fromMs, ...(toMs !== undefined && { toMs }) }
+}
 
 /**
- * Returns the opening that includes `nowMs`, or the next one. A window is open whenever the local time is within it,
- * so an hour skipped by a clock change is lost and a repeated hour counts twice.
+ * Returns the first moment from `fromMs` on at which any of the windows is open, or all are closed. A window is open
+ * whenever the local time is within it, so an hour skipped by a clock change is lost and a repeated hour counts twice.
  */
-export function nextOpening(window: TimeWindow, clock: WallClock, nowMs: number): Opening {
-  const firstMinute = (fromMs: number, open: boolean): number | undefined => {
-    for (let ms = fromMs - (fromMs % minuteMs); ms <= fromMs + farthestMs; ms += minuteMs)
-      if (isOpen(window, clock(ms)) === open) return Math.max(ms, fromMs)
-    return undefined
+export function firstMoment(
+  state: 'open' | 'closed',
+  windows: readonly TimeWindow[],
+  clock: WallClock,
+  fromMs: number,
+): number | undefined {
+  const edges = windows.flatMap(({ opensMs, closesMs }) => [opensMs, closesMs % dayMs])
+  for (let ms = fromMs; ms <= fromMs + windowSearchMs;) {
+    const shownMs = clock(ms)
+    if (windows.some((window) => isOpen(window, shownMs)) === (state === 'open')) return ms
+    const timeMs = shownMs % dayMs
+    const edgeMs = ms + Math.min(dayMs, ...edges.map((edge) => (edge - timeMs + dayMs) % dayMs || dayMs))
+    ms = clockChangeIn(clock, ms, edgeMs) ?? edgeMs
   }
-  const fromMs = firstMinute(nowMs, true)
-  if (fromMs === undefined) throw new Error('The window does not open within 15 days.')
-  const toMs = firstMinute(fromMs, false)
-  return { fromMs, ...(toMs !== undefined && { toMs }) }
+  return undefined
 }
 
 function isOpen({ days, opensMs, closesMs }: TimeWindow, shownMs: number): boolean {

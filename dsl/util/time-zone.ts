@@ -22,6 +22,15 @@ export function wallClockOf(zone: string): WallClock {
 /** Zone offsets only change on a UTC quarter-hour boundary (https://data.iana.org/time-zones/tzdb/). */
 const quarterMs = 15 * minuteMs
 
+/** Returns the moment of the clock change after `fromMs` and up to `toMs`. No zone has two within a few days. */
+export function clockChangeIn(clock: WallClock, fromMs: number, toMs: number): number | undefined {
+  const isChanged = (ms: number): boolean => clock(ms) - ms !== clock(fromMs) - fromMs
+  if (!isChanged(toMs)) return undefined
+  let ms = fromMs - (fromMs % quarterMs)
+  while (!isChanged(ms)) ms += quarterMs
+  return ms
+}
+
 /** `longOffset` is `GMT+02:00`, or `GMT`: https://tc39.es/ecma402/#sec-formatdatetimepattern */
 function offsetAt(format: Intl.DateTimeFormat, ms: number): number {
   return parseOffset(/GMT(.*)$/.exec(format.format(ms))?.[1] || 'Z')
