@@ -20,6 +20,7 @@ const look = (sign: string, word: string, tone: Tone): Appearance => ({ sign, wo
 
 export const phaseAppearances: Readonly<Record<RunPhase, Appearance>> = {
   starting: look('⏳', 'starting', 'muted'),
+  scheduled: look('🕑', 'scheduled', 'muted'),
   queued: look('⏳', 'queued', 'warn'),
   running: look('▶️', 'running', 'active'),
   paused: look('⏸️', 'paused', 'warn'),

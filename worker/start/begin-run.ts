@@ -36,11 +36,34 @@ import { ScheduleNotFoundError } from '@temporalio/client'
 
 /** Loads a run's runbook, validates the request and records the start of the run. Throws `InputError`. */
 export async function beginRun(request: LoadRequest, parts: WorkerParts): Promise<LoadedRun> {
-  const { catalogue, environment, runbooks: directories } = parts
-  const { runbook, inputs, planId } = request
   if (isFromCatalogue(request.run.id)) await renewLinks(parts)
   const starter = await identify(parts.authority, await parts.policy(), request)
-  const inventory = await environment.inventory()
+  const inventory = await parts.environment.inventory()
+  const run = await prepareRun(request, starter, inventory, parts)
+  const pin = run.plan ?? request.plan
+  if (pin?.lock !== undefined) requireSameLock(pin, run)
+  const admission = await admit(parts, {
+    run: request.run,
+    starter,
+    loaded: run,
+    given: request.inputs,
+    target: targetOfRun(run, clusterOf(run), inventory),
+    inventory,
+  })
+  const recorded = await recordBeginning(admission, request, parts)
+  if (pin?.lock !== undefined) await recordPlan(pin, request, parts.environment)
+  return recorded
+}
+
+/** Loads a run from the current files, without admitting it. Throws `InputError`. */
+export async function prepareRun(
+  request: LoadRequest,
+  starter: Starter,
+  inventory: Inventory,
+  parts: WorkerParts,
+): Promise<LoadedRun> {
+  const { catalogue, runbooks: directories } = parts
+  const { runbook, inputs, planId } = request
   const loaded = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
   const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
@@ -55,19 +78,7 @@ export async function beginRun(request: LoadRequest, parts: WorkerParts): Promis
     ...(isBackup(loaded, catalogue) && { isBackup: true }),
     ...(planId !== undefined && { plan: await readPlanPin(parts.client, planId, loaded) }),
   }
-  const pin = run.plan ?? request.plan
-  if (pin?.lock !== undefined) requireSameLock(pin, run)
-  const admission = await admit(parts, {
-    run: request.run,
-    starter,
-    loaded: isChecked || run.lock ? { ...run, preflight: true } : run,
-    given: inputs,
-    target: targetOfRun(run, clusterOf(run), inventory),
-    inventory,
-  })
-  const recorded = await recordBeginning(admission, request, parts)
-  if (pin?.lock !== undefined) await recordPlan(pin, request, environment)
-  return recorded
+  return isChecked || run.lock ? { ...run, preflight: true } : run
 }
 
 const isBackup = ({ program }: Loaded, catalogue: WorkerParts['catalogue']): boolean =>

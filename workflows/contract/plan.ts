@@ -1,4 +1,5 @@
 import type { ClusterModel, MemberDifference, ModelStanding } from '../../dsl/inventory/cluster-model.ts'
+import type { Consequence } from '../../dsl/program/consequence.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
 import type { Effect, Step } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
@@ -93,6 +94,8 @@ export interface PlannedApproval {
   readonly harm?: Harm
   /** The codes of the question's consequences, if it declares any. */
   readonly codes?: readonly string[]
+  /** Missing in plans from earlier versions. */
+  readonly consequences?: readonly Consequence[]
 }
 
 export interface PlannedMembership {

@@ -450,6 +450,7 @@ export interface StepView {
 
 export type RunPhase =
   | 'starting'
+  | 'scheduled'
   | 'queued'
   | 'running'
   | 'paused'

@@ -256,6 +256,8 @@ export interface RunMemo {
   readonly reason?: string
   /** Set if the client is an AI assistant. */
   readonly via?: 'assistant'
+  /** When the run starts; see `parseStartTime`. A plan judges maintenance windows at this time. */
+  readonly at?: string
   /** Wait for the lock if another run holds it. By default, the run ends instead. */
   readonly wait?: boolean
   /** The ID of a waiting run. If it holds the lock, this run borrows it as a remedy. */
@@ -412,6 +414,8 @@ export interface LoadRequest {
   readonly reason?: string
   /** Set if the client is an AI assistant. */
   readonly via?: 'assistant'
+  /** As in `RunMemo`. */
+  readonly at?: string
   /** The workflow ID of the plan to execute. */
   readonly planId?: string
   /** The plan to execute, if the client already has its `PlanPin`. */

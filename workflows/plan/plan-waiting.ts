@@ -102,7 +102,14 @@ export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanCon
     summary: lines.summary(step, here),
     message: asks,
     text: withEvidence(long, renderText(withoutBold(step.message), values)),
-    ...defined({ brief, by: step.by, people, harm, codes: consequences && codesOf(consequences) }),
+    ...defined({
+      brief,
+      by: step.by,
+      people,
+      harm,
+      consequences,
+      codes: consequences && codesOf(consequences),
+    }),
     ...(allows?.kind === 'value' && { allows: allows.value }),
   })
   lines.setUnknown(step, here, 'a question must be answered first')

@@ -81,8 +81,8 @@ async function planned(
 ): Promise<{ readonly plan: Plan; readonly loaded: LoadedRun }> {
   const { runbook, inputs: given = {} } = checked(takeOptions(request).inputs)
   const { workflowId: id, firstExecutionRunId: key } = workflowInfo()
-  const { by, reason, via, proof } = memoOf()
-  const asked = { runbook, inputs: given, run: { id, key }, ...defined({ by, reason, via, proof }) }
+  const { by, reason, via, proof, at } = memoOf()
+  const asked = { runbook, inputs: given, run: { id, key }, ...defined({ by, reason, via, proof, at }) }
   const loaded = await activities['quorate.load'](asked)
   const { program, inputs, inventory, hash, heartbeatTimeoutMs, lock, refusal } = loaded
   const madeMs = Date.now()
