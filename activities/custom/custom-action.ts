@@ -29,6 +29,7 @@ export function actionFrom(own: CustomAction): Action {
     example: {},
     ofUser: true,
     ...(own.spec.effect === 'change' && own.harm === undefined && { mayDisrupt: true }),
+    ...(own.harm && { declaresHarm: true }),
     names: namesIn(own),
     prepare: (raw) => prepared(own, inputsOf(own, asJson(raw))),
   }

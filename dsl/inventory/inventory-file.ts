@@ -160,6 +160,9 @@ function clusterFrom(
 ): Cluster {
   const { kind, leftOut, formerIds, tls, auth, backup, probe } = cluster
   const bandwidth = parseBytes(cluster.bandwidth ?? '')
+  const hooks = mapValues({ ...source.defaults.hooks, ...cluster.hooks }, (names = []) => [
+    ...new Set([names].flat()),
+  ])
   return {
     name,
     ...asWritten(cluster, [
@@ -170,6 +173,7 @@ function clusterFrom(
       'backup',
       'bandwidth',
       'timeouts',
+      'hooks',
       'probe',
     ]),
     ...ofSections((section) => section.read(source, cluster, resolve)),
@@ -183,6 +187,7 @@ function clusterFrom(
     ...(backup && { backup: backupFrom(backup, resolve) }),
     ...(bandwidth !== undefined && { bandwidth }),
     ...withTimeouts(source, [cluster]),
+    ...(Object.keys(hooks).length > 0 && { hooks }),
     ...(probe && { probe }),
   }
 }

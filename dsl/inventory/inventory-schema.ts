@@ -115,6 +115,26 @@ const bandwidthRule = {
 
 const timeouts = timeoutsSchema.describe('How long to wait for slow members and hosts.').optional()
 
+const hookName = z.string().regex(/^[a-z][a-z0-9.-]{0,99}$/, { error: 'Expected the name of a runbook.' })
+
+const hook = (when: string) =>
+  z
+    .union([hookName, z.array(hookName).max(10)], 'Expected the name of a runbook, or a list of up to 10.')
+    .describe(`The runbook, or runbooks, to call ${when}.`)
+    .optional()
+
+const hooks = z
+  .strictObject({
+    beforeRun: hook('before the first change of a disruptive run'),
+    beforeMember: hook('before a member is taken out of service'),
+    afterMember: hook('once a member is healthy again, or has come into service'),
+    afterRun: hook('at the end of a disruptive run that has begun its changes'),
+  })
+  .describe(
+    "Runbooks that every run calls. A cluster's key replaces that of the defaults, and [] turns it off.",
+  )
+  .optional()
+
 export const inventorySchema = z.strictObject({
   inventory: z.literal(1).describe('The version of the format.'),
   defaults: z
@@ -128,6 +148,7 @@ export const inventorySchema = z.strictObject({
         .optional(),
       ...sectionKeys.shared,
       timeouts,
+      hooks,
     })
     .describe('Settings for all hosts and clusters that do not override them.')
     .default({}),
@@ -194,6 +215,7 @@ export const inventorySchema = z.strictObject({
           )
           .optional(),
         timeouts,
+        hooks,
         probe: z
           .boolean()
           .describe(

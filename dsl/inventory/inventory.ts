@@ -1,4 +1,5 @@
 import type { BackupStore } from './backup-settings.ts'
+import type { HookEvent } from '../program/program.ts'
 import type { Timeouts } from './timeouts.ts'
 import type { Values, DeepReadonly, Filled } from '../util/json.ts'
 import type { ClusterSource, HostSource, SshSource } from './inventory-schema.ts'
@@ -46,11 +47,13 @@ export interface Cluster
   extends
     Named,
     ParsedSections,
-    Filled<AsWritten<ClusterSource, 'tls' | 'backup' | 'bandwidth'>, 'members' | 'spares'> {
+    Filled<AsWritten<ClusterSource, 'tls' | 'backup' | 'bandwidth' | 'hooks'>, 'members' | 'spares'> {
   readonly tls?: ClientTls
   readonly backup?: BackupStore
   /** In bytes per second. */
   readonly bandwidth?: number
+  /** Runbook names. */
+  readonly hooks?: Readonly<Partial<Record<HookEvent, readonly string[]>>>
 }
 
 /** The file that defines each entry of an inventory. */

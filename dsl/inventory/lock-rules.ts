@@ -78,3 +78,9 @@ function whyNotOnHost(
     ? `${name} would change ${belongs}, but the lock ${lockLabel(lock)} does not block runs on that cluster. Add "lock: { hosts: … }" or "cluster:" at the top of the runbook.`
     : `${name} would change ${belongs} but did not when the run started. Start a new run, which will also lock that cluster.`
 }
+
+/** Returns the hosts in the input of an action. */
+export const hostsNamedBy = (input: Values): readonly string[] =>
+  hostInputs
+    .flatMap((name) => input[name] ?? [])
+    .filter((host): host is string => typeof host === 'string' && host !== '')

@@ -1,5 +1,6 @@
 import { cached } from '../util/cached.ts'
 import { everyStep } from './every-step.ts'
+import { allActionsOf } from './hooks.ts'
 import type { ActionVersion, Program } from './program.ts'
 
 /** What a step requires of its custom action. Without `program`, the action's current program is used. */
@@ -20,7 +21,7 @@ const asksForApproval = cached(({ steps }: Program) =>
 
 /** A run always relies on an action's declaration. If someone may have approved the run, it relies on the program too. */
 export function pinnedVersion(run: PinningRun, action: string): PinnedVersion | undefined {
-  const { version } = run.program.actions[action] ?? {}
+  const { version } = allActionsOf(run.program)[action] ?? {}
   if (version === undefined) return undefined
   const isReviewed =
     run.policy ?? run.plan ?? run.requestedHash ?? run.isRequest ?? asksForApproval(run.program)

@@ -1,4 +1,4 @@
-import type { Json } from '../util/json.ts'
+import type { Json, Values } from '../util/json.ts'
 import type { InputSpec } from './input-spec.ts'
 
 export type { Json } from '../util/json.ts'
@@ -351,4 +351,14 @@ export interface Program {
   readonly actions: Readonly<Record<string, PinnedAction>>
   readonly steps: readonly Step[]
   readonly outputs: Readonly<Record<string, Template>>
+  /** The hooks of the run's cluster. They are added when a run or a plan starts. */
+  readonly hooks?: Readonly<Partial<Record<HookEvent, readonly Hook[]>>>
 }
+
+export type HookEvent = 'beforeRun' | 'afterRun' | 'beforeMember' | 'afterMember'
+
+/** A runbook that the inventory names, with the inventory values that it reads, or the reason why it cannot run. */
+export type Hook = { readonly name: string; readonly inventory?: Values } & (
+  | { readonly program: Program; readonly problem?: undefined }
+  | { readonly program?: undefined; readonly problem: string }
+)

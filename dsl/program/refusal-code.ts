@@ -23,6 +23,7 @@ export type RefusalCode =
   | 'expired'
   | 'too-large'
   | 'member-stopped'
+  | 'hook-failed'
   | 'changed-by-remedy'
   | 'outdated-step'
   | 'not-admitted'

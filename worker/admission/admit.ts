@@ -177,7 +177,8 @@ async function inherited({ authority, catalogue }: Admitting, candidate: Applica
   const { by, signer, roles, standing, creator, claimedBy, rule, unsigned } = admitted
   if (admitted.kind === 'fleet') {
     const isSame =
-      loaded.hash === began?.hash && (admitted.digest ?? digestOfInputs(began)) === digestOfInputs({ inputs })
+      (loaded.runbookHash ?? loaded.hash) === began?.hash &&
+      (admitted.digest ?? digestOfInputs(began)) === digestOfInputs({ inputs })
     const isOwn =
       starter.kind === 'run' && isSame && admitted.target.clusters.some((name) => name === cluster)
     if (!isOwn || !(await ledger.claim({ parent, cluster }, run.key))) throw refusal

@@ -6,6 +6,7 @@ import type { RunAdmitted, RunBegan } from '../../audit/record/event.ts'
 import { permit, targetOf } from '../../dsl/policy/permit.ts'
 import { governs } from '../../dsl/policy/policy.ts'
 import { isAtLeast } from '../../dsl/program/harm.ts'
+import { isHookPath } from '../../dsl/program/hooks.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
@@ -76,7 +77,8 @@ export class Gate {
     const { ledger, policy: readPolicy, inventory } = this.#authority
     const policy = await readPolicy()
     if (!governs(policy) || !admitted || admitted.adoptedBy !== undefined) return {}
-    if (effect === 'read') await this.#requireReadable(run, action, request)
+    // The inventory has chosen what a hook reads, not the requester.
+    if (effect === 'read' && !isHookPath(request.step)) await this.#requireReadable(run, action, request)
     for (const plugin of declared) {
       const runbook = plugin.permissionFor?.({ runbooks, action: name, input: request.with })
       const why = runbook && whyNotPermitted(policy, admitted, runbook, await inventory())
@@ -84,13 +86,13 @@ export class Gate {
     }
     const readApprovals = async () => validApprovals(policy, await ledger.read(key), await inventory())
     for (const { guard } of request.overrides ?? []) {
+      // Emergency access holds for the rest of a run, and can end a pause that nobody foresaw at its start.
       const isOverridden = (await readApprovals()).some(
-        ({ overrides, step }) => overrides === guard && step === request.step,
+        ({ overrides, step, emergency }) =>
+          overrides === guard &&
+          (guard === 'window' ? emergency : step === request.step && admitted.overrides.includes(guard)),
       )
-      this.#require(
-        isOverridden && admitted.overrides.includes(guard),
-        `the override of "${guard}" has not been approved`,
-      )
+      this.#require(isOverridden, `the override of "${guard}" has not been approved`)
     }
     const from = leastHarm(admitted.requirements, isRepair)
     return {

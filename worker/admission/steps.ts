@@ -1,5 +1,6 @@
 import { render } from '../../dsl/expression/expression.ts'
 import type { GateStep, Json, Program, Quorum, Step, Template, UsesStep } from '../../dsl/program/program.ts'
+import { hooksOf } from '../../dsl/program/hooks.ts'
 import { cached } from '../../dsl/util/cached.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { isJsonList, isJsonMap, own } from '../../dsl/util/json.ts'
@@ -9,13 +10,13 @@ import type { ActionRequest } from '../../workflows/contract/ports.ts'
 export interface CallSite {
   readonly step: UsesStep | GateStep
   readonly quorum: Quorum
-  /** True if the step is inside an `undo` or `always` block. */
+  /** True if the step is inside an `undo` or `always` block, or a hook. */
   readonly isRepair: boolean
   /** The runbook, and those that it calls on the way to the step. */
   readonly runbooks: readonly string[]
 }
 
-const sitesOf = cached(({ name, steps, quorum }: Program): ReadonlyMap<string, CallSite> => {
+const sitesOf = cached((program: Program): ReadonlyMap<string, CallSite> => {
   const visit = (some: readonly Step[] = [], around: Omit<CallSite, 'step'>): readonly CallSite[] =>
     some.flatMap((step) => [
       ...(step.kind === 'uses' || step.kind === 'gate' ? [{ ...around, step }] : []),
@@ -28,9 +29,14 @@ const sitesOf = cached(({ name, steps, quorum }: Program): ReadonlyMap<string, C
       ...visit(step.rescue, around),
       ...visit([...(step.undo ?? []), ...(step.always ?? [])], { ...around, isRepair: true }),
     ])
-  return new Map(
-    visit(steps, { quorum, isRepair: false, runbooks: [name] }).map((site) => [site.step.key, site]),
+  const { name, steps, quorum } = program
+  const ofHooks = hooksOf(program).flatMap((hook) =>
+    visit(hook.program?.steps, { quorum: 'kept', isRepair: true, runbooks: [hook.name] }).map(
+      (site) => [`${hook.key}/${site.step.key}`, site] as const,
+    ),
   )
+  const own = visit(steps, { quorum, isRepair: false, runbooks: [name] })
+  return new Map([...own.map((site) => [site.step.key, site] as const), ...ofHooks])
 })
 
 /**

@@ -14,6 +14,7 @@ import { admitsRuns, findEntry, requirePermission } from '../admission/authority
 import { currentExecution } from '../admission/execution.ts'
 import type { LedgerEntry } from '../admission/ledger.ts'
 import type { WorkerParts } from '../parts.ts'
+import { withHooks } from '../start/load-hooks.ts'
 import { compileNow, digestOfVersion } from './prepare.ts'
 import { termsOfEdit } from './terms.ts'
 
@@ -28,7 +29,12 @@ export async function adoptReload(request: ReloadAdoption, parts: WorkerParts): 
   const entry = admitsRuns(authority, policy) ? await findEntry(authority, currentExecution()) : undefined
   // Temporal repeats the activity if its worker dies.
   if (entry?.reloaded?.ask === ask) return
-  const { hash } = await compileNow(entry?.began?.runbook ?? run.runbook, parts)
+  const compiled = await compileNow(entry?.began?.runbook ?? run.runbook, parts)
+  const { hash } = await withHooks(
+    { ...compiled, inputs: loaded.inputs },
+    await environment.inventory(),
+    parts,
+  )
   if (hash !== loaded.hash || hash !== digestOf(loaded.program))
     throw new InputError('The runbook has been edited again, or differs between workers. Reload it again.')
   const admission =

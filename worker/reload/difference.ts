@@ -1,6 +1,7 @@
 import { diffArrays } from 'diff'
 import { stringify } from 'yaml'
 import { asWritten } from '../../dsl/expression/as-written.ts'
+import { allActionsOf, hooksOf, hookSummary } from '../../dsl/program/hooks.ts'
 import type { PinnedAction, Place, Program, Step } from '../../dsl/program/program.ts'
 import { defined, type Json, mapIn, mapValues } from '../../dsl/util/json.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
@@ -22,7 +23,9 @@ export const mostChangedLines = 1000
  * lines if they are the same, and undefined if they differ too much.
  */
 export function differenceOf(before: Version, after: Version): readonly string[] | undefined {
-  const shared = Object.keys(before.program.actions).filter((name) => name in after.program.actions)
+  const shared = Object.keys(allActionsOf(before.program)).filter(
+    (name) => name in allActionsOf(after.program),
+  )
   const parts = diffArrays(linesOf(before, shared), linesOf(after, shared), {
     comparator: (one, other) => one.text === other.text,
     maxEditLength: mostChangedLines,
@@ -53,11 +56,21 @@ function linesOf({ program, inputs, inventory }: Version, actions: readonly stri
     ...section('the inputs of this run', { inputs }),
     ...section('values from the inventory', defined({ inventory })),
     ...section('actions', {
-      actions: Object.fromEntries(actions.map((name) => [name, shownAction(program.actions[name])])),
+      actions: Object.fromEntries(actions.map((name) => [name, shownAction(allActionsOf(program)[name])])),
     }),
     ...section(program.file, mapIn(asWritten(defined({ title, cluster, lock, quorum })))),
     ...listLines(program, { name: 'steps', steps, indent: '', heading: program.file }),
     ...section(program.file, Object.keys(outputs).length === 0 ? {} : { outputs: asWritten(outputs) }),
+    ...hooksOf(program).flatMap(({ program: own, problem, inventory: read, ...hook }) => {
+      const heading = hookSummary(hook)
+      const fields = own
+        ? { inputs: own.inputs, outputs: asWritten(own.outputs), inventory: read }
+        : { problem }
+      return [
+        ...section(heading, { [heading]: defined(fields) }),
+        ...(own ? listLines(own, { name: 'steps', steps: own.steps, indent: '  ', heading }) : []),
+      ]
+    }),
   ]
 }
 

@@ -3,6 +3,7 @@ import { digestOf } from '../../audit/record/chain.ts'
 import { clusterOf } from '../../audit/record/from-run.ts'
 import { inventoryFacts } from '../../dsl/inventory/inventory-facts.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
+import { allActionsOf } from '../../dsl/program/hooks.ts'
 import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import type { Program } from '../../dsl/program/program.ts'
@@ -11,12 +12,14 @@ import { defined, type Json, mapIn, mapValues, own, type Values } from '../../ds
 import { listed } from '../../dsl/util/near.ts'
 import type { RunIdentity } from '../../workflows/contract/ports.ts'
 import type { Edits, LoadedRun, PreparedReload, ReloadRequest } from '../../workflows/contract/run-api.ts'
+import { afterReload } from '../../workflows/interpreter/hook-series.ts'
 import { initialValues } from '../../workflows/interpreter/initial-values.ts'
 import type { WorkerParts } from '../parts.ts'
 import { compiledOnce } from '../runbooks/compiled-once.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
 import { refuseSecrets, traitsOf } from '../start/begin-run.ts'
 import { checkStart } from '../start/check-start.ts'
+import { withHooks } from '../start/load-hooks.ts'
 import { keptOf } from '../start/load.ts'
 import { carryOver } from './carry-over.ts'
 import { differenceOf, mostChangedLines, type Version } from './difference.ts'
@@ -47,7 +50,7 @@ export async function prepareReload(request: ReloadRequest, parts: WorkerParts):
   const carried = carryOver({ before: old, after: now, state, mayEditUndo })
   const { requirements, target, approval } = await reloadTerms(after, old.trace, inventory, parts)
   return {
-    state: carried.state,
+    state: { ...carried.state, ...(state.hooks && { hooks: afterReload(state.hooks) }) },
     warnings: [...carried.warnings, ...editedActions(before.program, after.program)],
     loaded: { ...after, ...defined({ requirements, target }), reloadedAt: (state.asks ?? 0) + 1 },
     digest: digestOfVersion(after),
@@ -58,10 +61,10 @@ export async function prepareReload(request: ReloadRequest, parts: WorkerParts):
 
 /** A program has only the digests of custom actions, so the difference cannot show their scripts. */
 const editedActions = (before: Program, after: Program): readonly string[] =>
-  Object.values(after.actions).flatMap(({ name, version }) =>
-    version === undefined || version.program === own(before.actions, name)?.version?.program
+  Object.values(allActionsOf(after)).flatMap(({ name, version }) =>
+    version === undefined || version.program === own(allActionsOf(before), name)?.version?.program
       ? []
-      : `The script of the custom action ${name} is ${name in before.actions ? 'edited' : 'new to this run'}, and is not shown here. Review its file.`,
+      : `The script of the custom action ${name} is ${name in allActionsOf(before) ? 'edited' : 'new to this run'}, and is not shown here. Review its file.`,
   )
 
 export const digestOfVersion = ({ program, inputs, inventory }: Version): string =>
@@ -98,9 +101,10 @@ async function loadAgain(
   const { run, loaded: before } = request
   const { program, hash } = await compileNow(run.runbook, parts)
   const inputs = inputsFor(program, request, inventory)
+  const version = await withHooks({ program, hash, inputs }, inventory, parts)
   const { inventory: read } = keptOf(program, inputs, factsFor(before.inventory, inventory))
-  const { inventory: _read, ...kept } = before
-  const after = { ...kept, program, hash, inputs, ...defined({ inventory: read }) }
+  const { inventory: _read, runbookHash: _hash, ...kept } = before
+  const after = { ...kept, ...version, ...defined({ inventory: read }) }
   refuseSecrets(after)
   if (before.beside !== undefined) throw new InputError('The run does not hold the lock on its cluster.')
   const { lock, refusal } = await checkStart(after, run.id, { ...parts, inventory })

@@ -26,6 +26,7 @@ import { clusterOf } from '../../audit/record/from-run.ts'
 import { checkStart } from './check-start.ts'
 import { readPlanPin, requireSameLock } from './plan-pin.ts'
 import { watchSpecOf } from './watch-spec.ts'
+import { isDisruptive, withHooks } from './load-hooks.ts'
 import { loadFleet } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
 import { recordBeginning, recordPlan } from '../record/put-on-record.ts'
@@ -64,7 +65,11 @@ export async function prepareRun(
 ): Promise<LoadedRun> {
   const { catalogue, runbooks: directories } = parts
   const { runbook, inputs, planId } = request
-  const loaded = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
+  const bare = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
+  // A host that has returned must be fenced at once.
+  const loaded = starter.isFence ? bare : await withHooks(bare, inventory, parts)
+  const { windows, freezes } = starter.policy ?? {}
+  const hasWindows = (windows ?? freezes) && !starter.isFence && isDisruptive(loaded.program, catalogue)
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
   const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
   const begun = await withContext(loaded, request.run, starter, parts)
@@ -74,11 +79,12 @@ export async function prepareRun(
     ...checked,
     reach: reachOf({ ...begun, ...checked }, inventory),
     ...probe,
+    ...(hasWindows && { hasWindows }),
     ...traitsOf({ ...begun, ...checked }, inventory, catalogue),
     ...(isBackup(loaded, catalogue) && { isBackup: true }),
     ...(planId !== undefined && { plan: await readPlanPin(parts.client, planId, loaded) }),
   }
-  return isChecked || run.lock ? { ...run, preflight: true } : run
+  return isChecked || run.lock || hasWindows || run.program.hooks ? { ...run, preflight: true } : run
 }
 
 const isBackup = ({ program }: Loaded, catalogue: WorkerParts['catalogue']): boolean =>

@@ -24,7 +24,7 @@ export interface LoadOptions {
 
 export type Loaded = Pick<
   LoadedRun,
-  'program' | 'inputs' | 'inventory' | 'inventoryDigest' | 'hash' | 'warnings'
+  'program' | 'inputs' | 'inventory' | 'inventoryDigest' | 'hash' | 'runbookHash' | 'warnings'
 >
 
 /** Finds and compiles a runbook, and checks its inputs. Throws `InputError`. */

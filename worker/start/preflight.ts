@@ -14,6 +14,7 @@ import { StepFailure } from '../../workflows/interpreter/failure.ts'
 import { findUpcomingChanges } from '../../workflows/plan/upcoming-changes.ts'
 import { whyNoHost } from './check-names.ts'
 import { namedInputsOf, textsIn } from './named-inputs.ts'
+import { findProcessRefusals } from './process-refusals.ts'
 import type { WorkerParts } from '../parts.ts'
 
 /** Finds the changes that a run will make, and returns those whose preconditions are not met. Changes nothing. */
@@ -33,11 +34,12 @@ export async function preflight(
   )
   const outside = outsideLock(changes, request, catalogue, await environment.inventory())
   if (outside.some(({ optional }) => !optional)) return withinPayload(outside)
-  const [unmet, blind] = await Promise.all([
+  const [against, unmet, blind] = await Promise.all([
+    findProcessRefusals(changes, request, parts, signal),
     findUnmetPreconditions(changes, { run, catalogue, environment, signal, optionalToo }),
     isPlan ? withoutLeases(changes, run, parts) : [],
   ])
-  return withinPayload([...(optionalToo ? outside : []), ...unmet, ...blind])
+  return withinPayload([...against, ...(optionalToo ? outside : []), ...unmet, ...blind])
 }
 
 /** Finds the first change that the run's lock lease would not allow. The run itself learns that when it takes the lease. */

@@ -1,12 +1,18 @@
 import { Context } from '@temporalio/activity'
 import { ApplicationFailure } from '@temporalio/common'
-import type { ActionContext, Progress } from '../../activities/engine/action/action.ts'
+import type { Progress } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
 import { type Attempt, awaitAdmission, executeAction } from '../../activities/engine/execute/execute.ts'
 import { InputError, refusalFields } from '../../activities/common/failure.ts'
 import { observeMembers } from '../../activities/engine/execute/observe-members.ts'
-import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
+import { observeStanding } from '../../activities/engine/execute/standing.ts'
+import type {
+  AssessRequest,
+  StandingRequest,
+  WindowRequest,
+} from '../../workflows/contract/change-process.ts'
+import { awaitWindow, findClosure } from './change-process.ts'
 import { monitorCluster } from './monitor.ts'
 import type { Availability } from '../../views/availability.ts'
 import { previewAction } from '../../activities/engine/execute/preview.ts'
@@ -48,7 +54,7 @@ import { currentExecution } from '../admission/execution.ts'
 import { beginFleet, beginRun } from '../start/begin-run.ts'
 import type { ClusterRequest, DurationsRequest, PreviewRequest } from '../../workflows/contract/plan.ts'
 import { readPastDurations } from '../start/durations.ts'
-import { runExternalActivity } from './elsewhere.ts'
+import { observingContext, runExternalActivity } from './elsewhere.ts'
 import { actionOrRefusal } from './outdated.ts'
 import { attemptNumber } from './hand-back.ts'
 import { isShutdown, withExplainedReason } from './interruption.ts'
@@ -108,9 +114,9 @@ function openActivities(options: ActivityOptions) {
     'quorate.decision': (check: DecisionCheck) =>
       withRedaction(async () => {
         const verdict = await checkDecision(authority, check, tellEverybody)
-        const { run, actions } = check
+        const { run, actions, runbookHash: hash = run.hash } = check
         return actions && verdict.why === undefined
-          ? { ...verdict, edits: await findEdits(run, actions, options) }
+          ? { ...verdict, edits: await findEdits({ ...run, hash }, actions, options) }
           : verdict
       }),
     'quorate.ticket': (request: ElsewhereRequest) => withRedaction(() => gate.useTicket(request)),
@@ -188,6 +194,12 @@ function gatedActivities(options: ActivityOptions) {
     ),
     'quorate.preflight': (request: PreflightRequest) => withRedaction(() => checkAhead(request, options)),
     'quorate.members': (request: MembersRequest) => withRedaction(() => observe(request, options)),
+    'quorate.assess': ({ action, request }: AssessRequest) => performStep(action, request, options, true),
+    'quorate.standing': (request: StandingRequest) => withRedaction(() => checkStanding(request, options)),
+    'quorate.window': gated(
+      ({ run }: WindowRequest) => gate.ownRecord(run.key),
+      (request) => withHeartbeat((signal) => awaitWindow(request, options, signal)),
+    ),
     'quorate.commands': gated(
       ({ run }: CommandsRequest) => gate.unconfined([run.cluster ?? ''], run.key),
       (request) => withHeartbeat((signal) => checkCommands(request, options, signal)),
@@ -215,12 +227,16 @@ const checkAhead = (request: PreflightRequest, options: ActivityOptions) =>
 /** Observes members for an admitted run. A custom change can reach any host, so they can belong to any cluster. */
 const observe = (request: MembersRequest, options: ActivityOptions) =>
   repeatedAfterOutage(request.optional ? 0 : auditWaitOfActivity(), async (signal) => {
-    const { environment, gate } = options
-    await gate.unconfined([], request.run.key)
-    const reading = await createReadingContext(environment, { run: request.run }, signal)
-    const callExternalActivity: ActionContext['callExternalActivity'] = (call) =>
-      runExternalActivity(options, call, signal)
-    return observeMembers(environment, { ...reading, callExternalActivity }, request)
+    await options.gate.unconfined([], request.run.key)
+    return observeMembers(options.environment, await observingContext(request.run, options, signal), request)
+  })
+
+/** The audit log is not awaited, because the run goes on without this observation. */
+const checkStanding = (request: StandingRequest, options: ActivityOptions) =>
+  repeatedAfterOutage(0, async (signal) => {
+    const { cluster, key } = request.run
+    await options.gate.clusters(cluster === undefined ? [] : [cluster], key)
+    return observeStanding(await observingContext(request.run, options, signal), request)
   })
 
 /** Runs checks, and repeats all of them after an outage of the audit log. */
@@ -249,9 +265,14 @@ async function notify(
   return result
 }
 
-async function performStep(name: string, request: ActionRequest, options: ActivityOptions): Promise<Json> {
+async function performStep(
+  name: string,
+  request: ActionRequest,
+  options: ActivityOptions,
+  isAssessment?: true,
+): Promise<Json> {
   const { catalogue, environment, gate, hooks = [] } = options
-  const attempt = attemptOf(request, options)
+  const attempt = { ...attemptOf(request, options), ...(isAssessment && { isAssessment, number: 1 }) }
   const action = await actionOrRefusal(name, catalogue, request, environment, attempt.number)
   // Admission queries Temporal and the audit log, which can be slow.
   const admitted = await withRedaction(() =>
@@ -259,7 +280,7 @@ async function performStep(name: string, request: ActionRequest, options: Activi
       awaitAdmission(action, attempt, show, () => gate.action(action, request)),
     ),
   )
-  return withHooks(hooks, { action, request }, () =>
+  return withHooks(isAssessment ? [] : hooks, { action, request }, () =>
     withRedaction(() => executeAction(action, request, environment, { ...attempt, ...admitted })).catch(
       rethrow,
     ),
@@ -291,6 +312,7 @@ function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {
     whyUnlocked: (lock, signal) => whyUnlocked(client, { lock, run }, signal),
     lockedHosts: (signal) => readLockedHosts(client, run, signal),
     whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
+    whyClosed: async (hosts) => (await findClosure({ run: request.run, hosts }, options))?.why,
     tryPlan: planningFor(request.run, options, context.cancellationSignal),
     findWaitingRun: (cluster) => findWaitingRun(client, cluster),
     callExternalActivity: (call, signal) => runExternalActivity(options, call, signal),

@@ -4,12 +4,13 @@ import {
   type WorkflowHandle,
 } from '@temporalio/client'
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
-import type { ExternalActivityCall } from '../../activities/engine/action/action.ts'
+import type { ActionContext, ExternalActivityCall } from '../../activities/engine/action/action.ts'
+import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { ActionError, UnknownOutcomeError } from '../../activities/common/failure.ts'
 import { unlessAborted } from '../../activities/common/unless-aborted.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { waitForResult } from '../../dsl/util/temporal-result.ts'
-import type { ElsewhereRequest, ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
+import type { ElsewhereRequest, ElsewhereWorkflow, RunIdentity } from '../../workflows/contract/ports.ts'
 import type { WorkerParts } from '../parts.ts'
 
 /**
@@ -54,4 +55,14 @@ function failureOf(
     `${activity} on task queue ${queue} did not report a result. Check what it did, then retry.`,
     { cause },
   )
+}
+
+/** Returns a read-only context in which a custom kind can query its members on external workers. */
+export async function observingContext(
+  run: RunIdentity,
+  parts: WorkerParts,
+  signal: AbortSignal,
+): Promise<ActionContext> {
+  const reading = await createReadingContext(parts.environment, { run }, signal)
+  return { ...reading, callExternalActivity: (call) => runExternalActivity(parts, call, signal) }
 }

@@ -25,6 +25,8 @@ export interface PlanRequest {
 export interface RunBasis {
   /** The sha256 of the program's canonical JSON, in hex. */
   readonly hash: string
+  /** Set if the program has hooks: its hash without them. */
+  readonly runbookHash?: string
   readonly by: string
   /** The validated inputs, with defaults applied, durations in milliseconds and sizes in bytes. */
   readonly inputs: Values
@@ -123,7 +125,7 @@ export interface PlanMark {
 }
 
 export interface PlannedStep extends OutlinedStep, PlanMark {
-  readonly kind: Step['kind'] | 'iteration' | 'rescue' | 'always'
+  readonly kind: Step['kind'] | 'iteration' | 'rescue' | 'always' | 'hook'
   readonly summary: string
   readonly if?: Condition
   readonly action?: string

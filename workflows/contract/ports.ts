@@ -14,6 +14,7 @@ import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-t
 import type { DownMember } from '../../dsl/inventory/down-members.ts'
 import type { Observed, ObserveRequest, WatchSpec, WatchState } from '../../dsl/inventory/watched-members.ts'
 import type { Program } from '../../dsl/program/program.ts'
+import type { HookState, ProcessPorts, WindowFacts } from './change-process.ts'
 import type { Person } from '../../dsl/policy/person.ts'
 
 /**
@@ -33,6 +34,8 @@ export interface Ports {
   readonly policy?: PolicyPorts | undefined
   /** Missing if the run cannot make a custom change to a cluster, and in runs of 0.4.0 and earlier. */
   readonly watch?: WatchPorts | undefined
+  /** Missing if the run has no hooks, and its policy had no windows or freezes. */
+  readonly process?: ProcessPorts | undefined
   /** Called before each step, and first with "" for the top level. `values` returns what its expressions can read. */
   reach?(path: string, values: () => Values): void
   /** Performs an action, or polls it as a gate. Throws `StepFailure` if it does not succeed. */
@@ -49,7 +52,7 @@ export interface Ports {
   now(): number
   /**
    * Waits for a decision. Returns undefined if the question is out of date. Throws `StepFailure` if the approval
-   * expires (`Waiting.approval.expiresMs`).
+   * expires (`Waiting.approval.expiresMs`), and `WindowChanged` if a pause for a window is over.
    */
   decide(waiting: Waiting, state: () => RunState): Promise<Decision | undefined>
   /** The runs that have repaired the cluster under this run's lock, oldest first. */
@@ -142,6 +145,7 @@ export interface ActionCall {
   readonly approvals?: RunApprovals
   /** Without a policy: the impacts that were approved. A guard may require one. */
   readonly approved?: readonly Harm[]
+  readonly windows?: WindowFacts
 }
 
 /** An approval to override a guard for one call. `reason` was given at the start of the run. */
@@ -344,7 +348,7 @@ export interface Reload {
   readonly difference: readonly string[]
   readonly warnings: readonly string[]
   /** The parts of the run's state that refer to unfinished steps. */
-  readonly state: Pick<RunState, 'tried' | 'jobs' | 'begun'>
+  readonly state: Pick<RunState, 'tried' | 'jobs' | 'begun' | 'hooks'>
   /** Missing if the edit only has to be confirmed. */
   readonly approval?: Pick<Approval, 'required' | 'people' | 'notRequester'>
 }
@@ -396,6 +400,8 @@ export interface Approval {
   readonly given?: readonly Decision[]
   /** The guard to override. */
   readonly overrides?: string
+  /** Set if the run waits for a maintenance window: the hosts that its next step names. */
+  readonly heldHosts?: readonly string[]
   /** The impact being approved, such as an outage or data loss. */
   readonly harm?: Harm
   /** The policy rules that apply to that impact. */
@@ -496,6 +502,8 @@ export interface RunState {
   /** The time at which the preconditions of all changes were met. Set to `over` once the first change has started. */
   readonly preflight?: number | 'over'
   readonly watch?: WatchState
+  readonly hooks?: HookState
+  readonly windows?: WindowFacts
 }
 
 /** A step that is refused before a run changes anything. */

@@ -22,6 +22,8 @@ export interface PreflightRequest {
   readonly lock?: RunLock | undefined
   /** Also checks optional changes. */
   readonly optionalToo?: true
+  /** Set if a closed maintenance window refuses the run. `atMs` defaults to now. */
+  readonly windows?: { readonly atMs?: number | undefined } | undefined
 }
 
 /** A change that a run will make, as far as it is known before the first change. */

@@ -85,6 +85,8 @@ export interface DecisionCheck {
   readonly policy?: Policy
   /** For a plain `retry`: the actions of the run's program, so that the worker looks for edits. */
   readonly actions?: Program['actions']
+  /** With `actions`: see `RunBasis`. */
+  readonly runbookHash?: string
   /** The people from whom an approver must differ. */
   readonly others?: readonly Person[]
 }
@@ -278,6 +280,8 @@ export interface RunMemo {
   readonly fullAfterEvents?: number
   /** The workflow ID of the run's fleet. The run signals its phase to that workflow. */
   readonly fleet?: string
+  /** Set for the runs of a fleet after its first, which wait for a maintenance window instead of being refused. */
+  readonly fleetHasBegun?: true
   /** The sha256 of the expected program, in hex. The run is refused if the runbook has changed. */
   readonly hash?: string
   /** The ID of the run's incident. Chat shows all messages with the same ID in one thread. */
@@ -461,6 +465,10 @@ export interface LoadedRun extends RunBasis, RunFlags {
   readonly expressionSteps?: number
   /** The workers' time limit for a workflow task. */
   readonly taskTimeoutMs?: number
+  /** Set if the run is disruptive, and the policy had windows or freezes at its start. */
+  readonly hasWindows?: true
+  /** The time for which a plan checks the windows. Default: now. */
+  readonly windowsAtMs?: number
   /** True if the program may recover a cluster. */
   readonly recovers?: true
   /** Set if the run changes a cluster. */

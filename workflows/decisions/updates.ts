@@ -219,7 +219,10 @@ function handle(
     ...(name === 'retry' &&
       !sent.reload &&
       question?.canReload &&
-      run.loaded && { actions: run.loaded.program.actions }),
+      run.loaded && {
+        actions: run.loaded.program.actions,
+        ...defined({ runbookHash: run.loaded.runbookHash }),
+      }),
   }
   // The run may continue while the worker checks the decision.
   const bound = { ...argument, ...defined({ ask: question?.ask }) }

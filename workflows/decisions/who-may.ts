@@ -39,8 +39,15 @@ export function whyNotAllowed(asked: DecisionRequest): string | undefined {
     policy: asked.policy && policyFor(asked.policy, { ...asked, by: asked.by ?? '' }),
   }
   if (request.emergency) return whyNoEmergency(request)
+  if (request.decision === 'approve' && request.approval?.overrides === 'window')
+    return windowTerms(request.policy)
   return whyNotByRole(request) ?? (request.decision === 'approve' ? whyNotAgain(request) : undefined)
 }
+
+const windowTerms = (policy: Policy | undefined): string =>
+  policy?.emergency === undefined
+    ? 'Only emergency access overrides a window or a freeze, and the policy lists no role under "emergency".'
+    : `Only the role ${rolesText(policy.emergency, policy)} can override a window or a freeze, with \`quorate approve --emergency\` and a reason.`
 
 function whyNoEmergency({ decision, by = '', policy, emergency }: DecisionRequest): string | undefined {
   if (decision !== 'approve') return 'Emergency access applies only to "approve".'
@@ -167,6 +174,7 @@ export function termsOf({ approval, offers }: Asked, { policy, requester }: Part
 
 function approvalTerms(approval: Approval, policy: Policy | undefined, requester: string): readonly string[] {
   const { by, people = 1, given = [], typed, expiresMs, answer, harm, required = [] } = approval
+  if (approval.overrides === 'window') return [windowTerms(policy)]
   const soFar = given.length === 0 ? '' : `; so far: ${listed(given.map((one) => one.by))}`
   return present([
     answer && answerRule(answer),

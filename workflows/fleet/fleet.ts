@@ -127,6 +127,7 @@ async function runOn({ identity, members }: RunSession, fleet: FleetLoaded, one:
     by: loaded.by,
     wait: true,
     fleet: identity.id,
+    ...(fleet.clusters.indexOf(cluster) >= fleet.atOnce && { fleetHasBegun: true }),
     hash: loaded.hash,
     ...(schedule && { proof: { schedule } }),
   }

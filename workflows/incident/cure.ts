@@ -53,7 +53,7 @@ export async function planRemedy(
       cure,
       plan,
       planId,
-      needsPerson: plan.hash === hash ? needsPerson : `${runbook} was just edited.`,
+      needsPerson: (plan.runbookHash ?? plan.hash) === hash ? needsPerson : `${runbook} was just edited.`,
     }
   } catch (error) {
     if (!(error instanceof ActivityFailure || error instanceof ChildWorkflowFailure)) throw error

@@ -1,9 +1,17 @@
 import { durationText } from '../../dsl/util/duration.ts'
 import { asText, evaluate, render } from '../../dsl/expression/expression.ts'
-import type { AskStep, Expression, ManualStep, QuestionStep, Template } from '../../dsl/program/program.ts'
+import type {
+  AskStep,
+  Expression,
+  ManualStep,
+  Program,
+  QuestionStep,
+  Template,
+} from '../../dsl/program/program.ts'
 import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
 import { answerText, checkChoices, longestAnswer } from '../../dsl/program/answer.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
+import { hooksText } from '../../dsl/program/hooks.ts'
 import { checkValue } from '../../dsl/program/inputs.ts'
 import { escaped } from './escaped.ts'
 import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
@@ -44,6 +52,26 @@ function textsOf(step: QuestionStep, values: Values): Approval {
       shortened(markdownOf(step.message, values), longestQuestion),
     ),
     ...defined({ brief, consequences }),
+  }
+}
+
+/** Ends a question with the hooks that an approval also sets off. */
+export function withHooksNamed<
+  Texts extends Pick<Approval, 'message' | 'brief'> & Partial<Record<'markdown' | 'text', string>>,
+>(texts: Texts, program: Program): Texts {
+  const sentence = hooksText(program)
+  if (sentence === undefined) return texts
+  const { message, markdown, text, brief } = texts
+  // Names of runbooks need no escaping.
+  const ended = (before: string | undefined, gap: string) => before && `${before.trimEnd()}${gap}${sentence}`
+  return {
+    ...texts,
+    ...defined({
+      message: ended(message, '\n'),
+      text: ended(text, '\n'),
+      markdown: ended(markdown, '\n\n'),
+      brief: ended(brief, markdown ? '  \n' : '\n'),
+    }),
   }
 }
 

@@ -25,6 +25,13 @@ export class StepFailure extends Error {
   }
 }
 
+/** Ends a pause for a maintenance window, which has opened or is closed for another reason. */
+export class WindowChanged extends StepFailure {
+  constructor() {
+    super('refused', 'the window has opened, or the policy has changed', { guard: 'window' })
+  }
+}
+
 /** Creates a refusal that comes from the interpreter itself. */
 export const refused = (code: RefusalCode, message: string): StepFailure =>
   new StepFailure('refused', message, { code })

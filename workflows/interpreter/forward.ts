@@ -7,7 +7,7 @@ import { defined } from '../../dsl/util/json.ts'
 import type { Tally } from '../contract/run-api.ts'
 import { changedByRemedy, namesOfStep, namesToUndo, whyLeftInPlace } from './after-remedy.ts'
 import { Always } from './always.ts'
-import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
+import { notAnswered, rejected, withheldWhileAsked, withHooksNamed } from './approval.ts'
 import { type Backward, RollbackWithdrawn } from './backward.ts'
 import { type Branch, BranchCoordinator } from './branch-coordinator.ts'
 import { renderText } from './summary.ts'
@@ -21,6 +21,7 @@ import {
   type Direction,
   type Fork,
   hasBody,
+  type Hooks,
   isEffect,
   passOver,
   type Run,
@@ -28,6 +29,7 @@ import {
   skippedBy,
   type Watch,
 } from './run.ts'
+import { hookFailed } from './hooks.ts'
 import { fewNames } from './loop-limits.ts'
 import { EndOfRun } from './run-end.ts'
 import { upcomingChanges } from './upcoming.ts'
@@ -83,16 +85,20 @@ export class Forward implements Direction {
     await this.#inBranch?.coordinator.idle(this.#inBranch.branch, at, until)
   }
 
-  /** Waits for a decision while a member has stopped serving after the run's last changes. */
-  async requireServing(watch: Watch, root: StepContext): Promise<void> {
+  /** Waits for a decision while a member has stopped serving after the run's last changes, or its hook fails. */
+  async checkMembers(root: StepContext): Promise<void> {
+    const { watch, hooks } = this.#run
     const context = contextOf(lastCheck, root)
     // An earlier execution may have begun a rollback from here.
     for (let failure = this.openFailure(context.path); ; failure = undefined) {
       try {
-        if (!failure) return await watch.requireServing()
+        if (!failure) {
+          await watch?.requireServing()
+          return await hooks?.requireReturned()
+        }
       } catch (error) {
         if (!(error instanceof StepFailure)) throw error
-        failure = failureOf(error, context.path, watch.summary)
+        failure = failureOf(error, context.path, watch?.summary ?? '')
       }
       await this.handleFailure(lastCheck, context, failure)
     }
@@ -160,9 +166,10 @@ export class Forward implements Direction {
     if (this.#inBranch) this.#run.report(this.phase)
     const rescuer = this.#run.memory.leftFor(context.path)?.[0]
     if (rescuer !== undefined) return this.#leaveForRescue(failed, rescuer)
-    const { watch, memory } = this.#run
+    const { watch, hooks, memory } = this.#run
     if (watch && failure.code === memberStopped && !memory.rollback)
       return this.#askAboutMembers(failed, watch)
+    if (hooks && failure.code === hookFailed && !memory.rollback) return this.#askAboutHook(failed, hooks)
     if ((failure.code === outdatedStep || failure.code === changedByRemedy) && !memory.rollback)
       return this.#whileOthersWait(failed, async () => {
         if (this.#run.early?.isOpen) await this.#run.early.withdraw()
@@ -185,6 +192,19 @@ export class Forward implements Direction {
       // One decision applies to all branches that were held back.
       if (watch.decisions > decisions) return 'retry'
       watch.decisions++
+      return this.#askAboutFailure(failed)
+    })
+  }
+
+  /** Asks about a hook that has held a step back. Neither `rescue` nor `continue` can bypass this. */
+  #askAboutHook(at: FailedStep, hooks: Hooks): Promise<'retry' | 'continue'> {
+    const failed = { ...at, failure: { ...at.failure, summary: hooks.failed?.summary ?? at.failure.summary } }
+    const { decisions } = hooks
+    return this.#whileOthersWait(failed, async () => {
+      if (hooks.decisions > decisions) return 'retry'
+      if (this.#run.early?.isOpen) await this.#run.early.withdraw()
+      const endsRun = at.step.onFailure === 'fail' && !this.#mayHaveChanged && !hooks.failed?.skippable
+      if (endsRun) throw this.#failedEnd(failed)
       return this.#askAboutFailure(failed)
     })
   }
@@ -332,6 +352,10 @@ export class Forward implements Direction {
   }
 
   async #carryOut(decision: Decision, failed: FailedStep): Promise<'retry' | 'continue'> {
+    if (failed.failure.code === hookFailed) {
+      this.#run.hooks?.decided(decision.kind === 'skip' ? skippedBy(decision) : undefined)
+      if (decision.kind === 'skip') return 'retry'
+    }
     if (decision.kind === 'skip' && failed.failure.code === memberStopped) {
       this.#run.watch?.accept()
       return 'retry'
@@ -365,15 +389,23 @@ export class Forward implements Direction {
     const rollback = this.#whyNoRollback(failed)
     const withheld = {
       ...(failsAgain(failed.step) && call === undefined ? { retry: whyNoRetry } : {}),
-      ...(failed.step.skippable || failed.failure.code === memberStopped
-        ? {}
-        : { skip: 'the runbook does not allow this step to be skipped' }),
+      ...defined({ skip: this.#whyNoSkip(failed) }),
       ...(rollback !== undefined && { rollback }),
     }
     const anew = call === undefined ? undefined : this.#run.outline.summary(call)
     const kinds = ['retry', 'skip', 'rollback', 'abort'] as const
     const rollbackFailed = note === undefined ? undefined : (true as const)
     return { ...this.#question(failed, kinds, withheld), ...defined({ anew, note, rollbackFailed }) }
+  }
+
+  #whyNoSkip({ step, failure }: FailedStep): string | undefined {
+    if (failure.code === hookFailed)
+      return this.#run.hooks?.failed?.skippable
+        ? undefined
+        : 'a hook can be skipped only in the repair of an unhealthy cluster, or if its step is skippable'
+    return step.skippable || failure.code === memberStopped
+      ? undefined
+      : 'the runbook does not allow this step to be skipped'
   }
 
   #approvalQuestion(failed: FailedStep, approval: Approval, isEarly = false): Waiting {
@@ -389,7 +421,13 @@ export class Forward implements Direction {
     const { program, outline } = this.#run
     const upcoming =
       consentTo(approval) === 'approve' ? upcomingChanges(program.actions, outline.pending()) : []
-    return { ...this.#question(failed, kinds, withheld), approval, ...(upcoming.length > 0 && { upcoming }) }
+    const shown =
+      consentTo(approval) === 'approve' && !approval.overrides ? withHooksNamed(approval, program) : approval
+    return {
+      ...this.#question(failed, kinds, withheld),
+      approval: shown,
+      ...(upcoming.length > 0 && { upcoming }),
+    }
   }
 
   #question(failed: FailedStep, kinds: readonly DecisionKind[], withheld: Waiting['withheld']): Waiting {

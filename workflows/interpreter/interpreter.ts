@@ -5,6 +5,7 @@ import { Backward } from './backward.ts'
 import { readsSkippedStep } from './callee.ts'
 import { failureOf, refused, RunCancelled } from './failure.ts'
 import { Forward } from './forward.ts'
+import { RunHooks } from './hooks.ts'
 import { tooLongAtStart } from './loop-limits.ts'
 import { MemberWatch } from './member-watch.ts'
 import { Memory, nothingYet } from './memory.ts'
@@ -51,9 +52,12 @@ export async function interpret(
   const run: Run = { program, ports, memory, outline, locked, override, report }
   const watch = ports.watch && new MemberWatch(run, ports.watch)
   run.watch = watch
+  const hooks = program.hooks && ports.process && new RunHooks(run, ports.process, initial)
+  run.hooks = hooks
   let end = await endOf(run, root)
   if (run.early?.isOpen) await run.early.withdraw()
   if (watch && end.kind !== 'done') await watch.observeAtEnd(end.kind === 'rolledBack')
+  if (hooks) await hooks.end(end.kind)
   if (end.kind === 'failed' || end.kind === 'rolledBack') {
     const checking = ports.checkCommands?.(end.failure.message)
     if (checking) end = withCaveat(end, await checking)
@@ -62,7 +66,11 @@ export async function interpret(
   const warnings = memory.failedAlways
     .slice(0, 10)
     .map(({ summary, message }) => `Cleanup step "${summary}" failed: ${shortened(message, 500)}`)
-  report(end.kind, undefined, [...(watch?.warnings.slice(0, 10) ?? []), ...warnings])
+  report(end.kind, undefined, [
+    ...(watch?.warnings.slice(0, 10) ?? []),
+    ...(hooks?.warnings ?? []),
+    ...warnings,
+  ])
   return end
 }
 
@@ -83,7 +91,7 @@ async function endOf(run: Run, root: StepContext): Promise<RunEnd> {
   }
   try {
     await new Walker(run, forward).walk(run.program.steps, root)
-    if (run.watch) await forward.requireServing(run.watch, root)
+    if (run.watch ?? run.hooks) await forward.checkMembers(root)
     return withSkipped(run, endWithOutputs(run.program, root.scope, forward))
   } catch (error) {
     if (error instanceof RunCancelled) return { kind: 'cancelled', tally: forward.tally() }

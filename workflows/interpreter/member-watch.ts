@@ -1,4 +1,4 @@
-import { hostInputs } from '../../dsl/inventory/lock-rules.ts'
+import { hostsNamedBy } from '../../dsl/inventory/lock-rules.ts'
 import {
   hasStopped,
   isSameMember,
@@ -284,10 +284,7 @@ export class MemberWatch implements Watch {
   }
 }
 
-const hostsOf = (call: ActionCall): readonly string[] =>
-  hostInputs
-    .flatMap((input) => call.with[input] ?? [])
-    .filter((host): host is string => typeof host === 'string' && host !== '')
+const hostsOf = (call: ActionCall): readonly string[] => hostsNamedBy(call.with)
 
 /** True if a change concerns only this member, and may therefore be its repair. */
 function isTarget({ member, host }: WatchedMember, call: ActionCall): boolean {

@@ -1,4 +1,5 @@
 import { covers, type Harm } from '../../dsl/program/harm.ts'
+import { defined } from '../../dsl/util/json.ts'
 import { isWithin } from './step-context.ts'
 import type {
   Decision,
@@ -48,6 +49,8 @@ export class Memory {
   accepted: readonly string[]
   preflight: RunState['preflight']
   watch: RunState['watch']
+  hooks: RunState['hooks']
+  windows: RunState['windows']
   readonly jobs: RunState['jobs']
 
   constructor(state: RunState) {
@@ -63,6 +66,8 @@ export class Memory {
     this.accepted = state.accepted ?? []
     this.preflight = state.preflight
     this.watch = state.watch
+    this.hooks = state.hooks
+    this.windows = state.windows
     this.jobs = state.jobs
     this.#index()
   }
@@ -79,8 +84,7 @@ export class Memory {
       ...(this.approved.length === 0 ? {} : { approved: this.approved }),
       ...(this.accepted.length === 0 ? {} : { accepted: this.accepted }),
       ...(this.preflight !== undefined && { preflight: this.preflight }),
-      ...(this.watch && { watch: this.watch }),
-      ...(this.jobs && { jobs: this.jobs }),
+      ...defined({ watch: this.watch, jobs: this.jobs, hooks: this.hooks, windows: this.windows }),
     }
     if (!this.rollback) return forward
     return { ...forward, rollback: { ...this.rollback, undone: Object.fromEntries(this.#undone) } }

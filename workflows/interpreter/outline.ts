@@ -3,6 +3,7 @@ import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
 import { foreseenCallee } from './callee.ts'
 import { LoopLines, type OutlineLine } from './loop-lines.ts'
 import { contextOf, type Iteration, type StepContext } from './step-context.ts'
+import type { HookLines } from '../contract/change-process.ts'
 import type { StepStatus, StepView } from '../contract/ports.ts'
 import { summaryOf } from './summary.ts'
 import type { PendingStep } from './upcoming.ts'
@@ -33,6 +34,8 @@ export class Outline {
   readonly #nodes = new Map<string, Node>()
   readonly #top: readonly Node[]
   readonly #actions: Program['actions']
+  /** The lines of hooks, by their side and anchor, and then by their path. */
+  readonly #inserted = new Map<string, Map<string, readonly StepView[]>>()
 
   constructor({ steps, actions }: Program, root: StepContext) {
     this.#actions = actions
@@ -92,6 +95,12 @@ export class Outline {
     node.children = [...node.children, header]
   }
 
+  /** Adds or replaces the lines of a hook. */
+  insert(path: string, { side, anchor, views }: HookLines): void {
+    const place = `${side} ${anchor}`
+    this.#inserted.set(place, (this.#inserted.get(place) ?? new Map()).set(path, views))
+  }
+
   /**
    * Clears running and waiting statuses at the end of a run. An unfinished group is marked failed if any of its steps
    * failed.
@@ -125,12 +134,20 @@ export class Outline {
   /** Returns all lines. With `folded`, long loops include only the currently relevant iterations. */
   views(folded = false): readonly StepView[] {
     const views: StepView[] = []
+    const addHooks = (side: HookLines['side'], { step, depth }: Pick<StepView, 'step' | 'depth'>): void => {
+      if (this.#inserted.size === 0) return
+      for (const lines of this.#inserted.get(`${side} ${step}`)?.values() ?? [])
+        views.push(...lines.map((line) => ({ ...line, depth: line.depth + depth })))
+    }
     const add = ({ view, loop, children }: OutlineLine): void => {
+      addHooks('before', view)
       views.push(view)
       if (loop) (folded && loop.iterations.length > fewItems ? loop.folded() : loop.iterations).forEach(add)
       children.forEach(add)
+      addHooks('after', view)
     }
     this.#top.forEach(add)
+    addHooks('after', { step: '', depth: 0 })
     return views
   }
 

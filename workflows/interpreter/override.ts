@@ -1,5 +1,7 @@
 import { overrideRisk } from '../../dsl/policy/guards.ts'
 import type { Json } from '../../dsl/program/program.ts'
+import { refuseAfterRemedy } from './after-remedy.ts'
+import { examineForWindows, noteDisruption, pauseForWindow, withWindowFacts } from './windows.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure } from './failure.ts'
 import { askForHarm, withApprovals } from './harm-approval.ts'
@@ -16,13 +18,28 @@ import { withinRows } from '../../views/run/lines.ts'
 export async function callWithOverrides(at: CallAt): Promise<Json> {
   const { run, direction, call } = at
   const overrides: Override[] = []
+  const isChange = run.program.actions[call.action]?.effect !== 'read'
+  const examined = isChange && examineForWindows(run, call)
+  if (examined) await examined
   for (;;) {
     const overridden = overrides.length === 0 ? call : { ...call, overrides: [...overrides] }
-    const sent = withApprovals({ ...at, call: overridden })
+    const sent = withApprovals({ ...at, call: isChange ? withWindowFacts(run, overridden) : overridden })
     try {
-      return await run.ports.call(sent)
+      const output = await (isChange && run.hooks
+        ? run.hooks.around({ ...at, call: sent }, () => run.ports.call(sent))
+        : run.ports.call(sent))
+      noteDisruption(run, call)
+      return output
     } catch (error) {
       if (!(error instanceof StepFailure)) throw error
+      if (error.kind !== 'refused') noteDisruption(run, call)
+      if (error.guard === 'window') {
+        await pauseForWindow(at, error.message)
+        refuseAfterRemedy(run, call)
+        // What an approver saw before the pause may no longer hold.
+        overrides.length = 0
+        continue
+      }
       if (error.needs && !direction.undo && !direction.ignoresCancel) {
         await askForHarm(at, error, error.needs, sent.approvals?.given ?? sent.approved ?? [])
         continue

@@ -33,6 +33,7 @@ export interface Run {
   /** The latest early question, until its answer has been applied. */
   early?: { readonly isOpen: boolean; readonly waiting: Waiting; withdraw(): Promise<void> } | undefined
   watch?: Watch | undefined
+  hooks?: Hooks | undefined
   report(phase: RunPhase, waiting?: Waiting): void
 }
 
@@ -49,6 +50,22 @@ export interface Watch {
   requireServing(): Promise<void>
   /** Lets the run go on without the members that have stopped. */
   accept(): void
+}
+
+/** Calls the runbooks that the inventory names for a cluster. */
+export interface Hooks {
+  /** The number of times that an operator has decided about a failed hook. */
+  readonly decisions: number
+  /** The hook that holds the run back. */
+  readonly failed: { readonly summary: string; readonly skippable: boolean } | undefined
+  /** Makes a change after the hooks that are due. Throws `StepFailure` instead if one fails. */
+  around(at: CallAt, change: () => Promise<Json>): Promise<Json>
+  /** Runs the hooks for members that are healthy again. A failure holds back the next disruption. */
+  returnHealthy(side: 'before' | 'after', step: string): Promise<void> | undefined
+  /** Does so after the last step. Throws `StepFailure` if a hook fails. */
+  requireReturned(): Promise<void>
+  /** Lets the failed hook run again, or skips it with this note. */
+  decided(skipped?: string): void
 }
 
 /** The concurrent branches of one step, each with its own `Direction`. */

@@ -205,7 +205,7 @@ export class Walker {
   }
 
   async #attempt(step: Step, context: StepContext): Promise<Outcome> {
-    const { program, ports } = this.#run
+    const { program, ports, hooks } = this.#run
     let startedMs = ports.now()
     const summary = summaryOf(step, program.actions, context.scope.values())
     try {
@@ -223,6 +223,9 @@ export class Walker {
         this.#begin(step, context, { summary, startedMs })
         return { kind: 'entered', bodies: this.#bodies(step, context) }
       }
+      const returned =
+        (step.kind === 'approve' || step.kind === 'ask') && hooks?.returnHealthy('before', context.path)
+      if (returned) await returned
       // The run may have been paused for hours before this step.
       startedMs = ports.now()
       this.#begin(step, context, { summary, startedMs })
@@ -235,7 +238,10 @@ export class Walker {
       const output = await this.#performer.perform(step, context, summary)
       this.#setOutput(step, context, output)
       const result = { ...kept(step, output), ...overrideNote(this.#run.memory.overrides, context.path) }
-      return this.#end(step, context, { status: 'done', ...result, startedMs, endedMs: ports.now() })
+      this.#finish(step, context, { status: 'done', ...result, startedMs, endedMs: ports.now() })
+      const back = step.kind === 'gate' && hooks?.returnHealthy('after', context.path)
+      if (back) await back
+      return { kind: 'ended' }
     } catch (error) {
       if (error instanceof StepFailure)
         return { kind: 'failed', failure: withCause(failureOf(error, context.path, summary), context) }

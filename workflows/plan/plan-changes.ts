@@ -4,19 +4,22 @@ import { defined } from '../../dsl/util/json.ts'
 import type { PlannedStep, Preview, PreviewRequest } from '../contract/plan.ts'
 import { isNotConfigured } from '../../dsl/program/skipped-work.ts'
 import { certaintyOf, doubtOf, markOf, predictEach, type Predictions, wholeOf } from './plan-knowledge.ts'
+import type { PlanHooks } from './plan-hooks.ts'
 import type { Details, PlanContext, PlanLines } from './plan-lines.ts'
 
 /** Plans the steps that make changes, by previewing their actions. */
 export class PlanChanges {
   readonly #lines: PlanLines
+  readonly #hooks: PlanHooks
   /** The summary of the most recent step whose effect on the members cannot be predicted. */
   #unpredicted: string | undefined
   /** True once a step has stopped all members. The model may not show that: split members are not up in it either. */
   #hasStoppedAll = false
   #hasChangedInventory = false
 
-  constructor(lines: PlanLines) {
+  constructor(lines: PlanLines, hooks: PlanHooks) {
     this.#lines = lines
+    this.#hooks = hooks
   }
 
   async change(step: UsesStep, here: PlanContext): Promise<void> {
@@ -70,6 +73,7 @@ export class PlanChanges {
     }
     if (there === undefined) this.#lines.setUnknown(step, here, `“${call.summary}” runs first`)
     else this.#lines.setOutput(step, here, there, doubt)
+    if (there === undefined || doubt !== undefined) this.#hooks.beforeChange(step, input.value, here)
     const standing = notes.follow(preview, here.path, call.summary)
     if (there === undefined || doubt !== undefined) this.#changedBy(step, here, preview)
     this.#lines.add(step, here, {
@@ -91,6 +95,7 @@ export class PlanChanges {
     const { notes, start } = this.#lines
     const call = this.#lines.callOf(step, step.uses, known, here)
     const preview = await start.ports.preview(call, notes.model, missing)
+    this.#hooks.beforeChange(step, known, here)
     const standing = notes.follow(preview, here.path, call.summary)
     notes.leaveOpen(`The commands for “${call.summary}”: ${details.because ?? 'its input is not known'}.`)
     if (missing.some((name) => targets.has(name)))

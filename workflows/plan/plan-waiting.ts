@@ -16,7 +16,7 @@ import { defined, mapValues, recordOf, type Values } from '../../dsl/util/json.t
 import { capitalized, isoTime, messageOf } from '../../dsl/util/text.ts'
 import { longForm, shortForm } from '../../views/run/consequences.ts'
 import { requiresApproval } from '../decisions/requirements.ts'
-import { answerSpecOf, withEvidence } from '../interpreter/approval.ts'
+import { answerSpecOf, withEvidence, withHooksNamed } from '../interpreter/approval.ts'
 import { consequencesOf } from '../interpreter/consequences.ts'
 import { renderText, withoutBold } from '../interpreter/summary.ts'
 import { reachable } from '../interpreter/wait.ts'
@@ -97,7 +97,7 @@ export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanCon
     : step.brief && renderText(withoutBold(step.brief), values)
   const people = step.kind === 'approve' ? step.people : undefined
   const harm = step.kind === 'approve' ? predictHarm(lines, step, here) : undefined
-  lines.notes.approvals.push({
+  const question = {
     step: here.path,
     summary: lines.summary(step, here),
     message: asks,
@@ -111,7 +111,10 @@ export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanCon
       codes: consequences && codesOf(consequences),
     }),
     ...(allows?.kind === 'value' && { allows: allows.value }),
-  })
+  }
+  lines.notes.approvals.push(
+    step.kind === 'approve' ? withHooksNamed(question, lines.start.program) : question,
+  )
   lines.setUnknown(step, here, 'a question must be answered first')
   // Manual work may change anything that is read after it.
   if (step.kind === 'manual') {

@@ -140,7 +140,7 @@ async function planned(
     hash,
     given,
     inputs,
-    ...defined({ inventory, inventoryDigest: loaded.inventoryDigest }),
+    ...defined({ inventory, inventoryDigest: loaded.inventoryDigest, runbookHash: loaded.runbookHash }),
     types: Object.fromEntries(Object.entries(program.inputs).map(([name, { type }]) => [name, type])),
     effect: program.effect,
     by: loaded.by,

@@ -27,6 +27,7 @@ import {
   predictTemplate,
 } from './plan-knowledge.ts'
 import { type PlanContext, PlanLines, type PlanStart, WouldEnd } from './plan-lines.ts'
+import { PlanHooks } from './plan-hooks.ts'
 import { PlanNotes } from './plan-notes.ts'
 import { PlanSteps } from './plan-steps.ts'
 import { conditionToAsk, willNotAsk, noteWarnings, planQuestion, planWait } from './plan-waiting.ts'
@@ -64,13 +65,15 @@ export class Planner {
   readonly #lines: PlanLines
   readonly #steps: PlanSteps
   readonly #changes: PlanChanges
+  readonly #hooks: PlanHooks
 
   constructor(start: PlanStart) {
     this.#start = start
     this.notes = new PlanNotes(start.ports.report)
     this.#lines = new PlanLines(start, this.notes)
     this.#steps = new PlanSteps(this.#lines)
-    this.#changes = new PlanChanges(this.#lines)
+    this.#hooks = new PlanHooks(this.#lines)
+    this.#changes = new PlanChanges(this.#lines, this.#hooks)
   }
 
   async plan(): Promise<Planned> {
@@ -98,6 +101,7 @@ export class Planner {
         await begin()
       }
       await this.#walk(program.steps.slice(checks), top)
+      this.#hooks.atEnd()
     } catch (error) {
       if (!(error instanceof WouldEnd)) throw error
       verdict = error.verdict
@@ -195,7 +199,8 @@ export class Planner {
       case 'uses':
         return this.#lines.isRead(step.uses) ? this.#steps.read(step, here) : this.#changes.change(step, here)
       case 'gate':
-        return this.#steps.gate(step, here)
+        await this.#steps.gate(step, here)
+        return this.#hooks.afterGate(here)
       case 'assert':
         return this.#steps.assert(step, here)
       case 'set':

@@ -26,6 +26,7 @@ export function memoOf(): RunMemo {
     ...(typeof continueAfterEvents === 'number' ? { continueAfterEvents } : {}),
     ...(typeof fullAfterEvents === 'number' ? { fullAfterEvents } : {}),
     ...(typeof fleet === 'string' ? { fleet } : {}),
+    ...(memo['fleetHasBegun'] === true && workflowInfo().parent && { fleetHasBegun: true }),
     ...(typeof hash === 'string' ? { hash } : {}),
     ...(typeof thread === 'string' ? { thread } : {}),
     ...(isConsent(consent) ? { consent } : {}),

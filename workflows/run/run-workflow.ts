@@ -161,7 +161,7 @@ async function firstCarried(session: RunSession, given: SplitInput): Promise<Car
       `This worker cannot run programs of format ${String(loaded.program.format)}.`,
     )
   }
-  if (hash !== undefined && hash !== loaded.hash)
+  if (hash !== undefined && hash !== ((memoOf().fleet && loaded.runbookHash) || loaded.hash))
     throw failure(
       'InputError',
       `Runbook "${runbook}" has changed since this run was requested: its hash is ${loaded.hash.slice(0, 12)}, expected ${hash.slice(0, 12)}. Nothing was changed.`,

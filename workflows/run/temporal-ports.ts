@@ -9,10 +9,11 @@ import {
 } from '@temporalio/workflow'
 import type { Person } from '../../dsl/policy/person.ts'
 import { commandsIn } from '../../dsl/program/named-command.ts'
+import { allActionsOf } from '../../dsl/program/hooks.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import { actionErrorTypes, lastSight, stepFailure } from './activity-failure.ts'
-import { RunCancelled, refused } from '../interpreter/failure.ts'
+import { RunCancelled, refused, WindowChanged } from '../interpreter/failure.ts'
 import { historyIsFull, historyIsLong } from './history.ts'
 import { interruptible } from './interruptible.ts'
 import { notify, rowText } from './announce.ts'
@@ -37,6 +38,7 @@ import { runObservation } from './observe-activity.ts'
 import { pacer } from './pace.ts'
 import { policyPorts } from './policy-ports.ts'
 import { runCommandCheck, runPreflight } from './preflight-activity.ts'
+import { runAssessment, runStanding, watchWindow } from './process-activities.ts'
 import { recordReload } from './reload-activities.ts'
 import { memoOf } from './run-memo.ts'
 import type { RunSession } from './run-session.ts'
@@ -62,6 +64,7 @@ export class TemporalPorts implements Ports {
   readonly unlimited: Ports['unlimited']
   readonly policy: Ports['policy']
   readonly watch: Ports['watch']
+  readonly process: Ports['process']
   readonly #session: RunSession
   readonly #loaded: LoadedRun
   readonly #handOver: HandOver
@@ -99,6 +102,17 @@ export class TemporalPorts implements Ports {
         return this.#counted(() => (ignoresCancel ? observe() : interruptible(session, observe)))
       },
       show: (down) => session.members.showStopped(down),
+    }
+    this.process = (loaded.hasWindows ?? loaded.program.hooks) && {
+      hasWindows: loaded.hasWindows === true,
+      reason: memoOf().reason ?? '',
+      assess: (call) =>
+        this.#counted(() =>
+          runAssessment({ action: call.action, request: this.#requestOf(call) }, loaded.heartbeatTimeoutMs),
+        ),
+      observe: (request) =>
+        this.#counted(() => runStanding({ ...request, run: session.identity }, loaded.heartbeatTimeoutMs)),
+      lastSeen: () => session.members.sight?.members,
     }
     const pace = loaded.longLoops && pacer()
     this.breathe = () => {
@@ -150,15 +164,15 @@ export class TemporalPorts implements Ports {
     return this.#session.remedies
   }
 
-  async #call(call: ActionCall): Promise<Json> {
-    const isRead = this.#loaded.program.actions[call.action]?.effect === 'read'
+  #requestOf(call: ActionCall): ActionRequest {
     const pinned = pinnedVersion({ ...this.#loaded, requestedHash: memoOf().hash }, call.action)
+    return { ...activityRequest(this.#session.identity, call, this.#loaded), ...(pinned && { pinned }) }
+  }
+
+  async #call(call: ActionCall): Promise<Json> {
+    const isRead = allActionsOf(this.#loaded.program)[call.action]?.effect === 'read'
     const schedule = (): Promise<Json> =>
-      scheduleActivity(
-        call.action,
-        [{ ...activityRequest(this.#session.identity, call, this.#loaded), ...(pinned && { pinned }) }],
-        this.#activity(call, isRead),
-      )
+      scheduleActivity(call.action, [this.#requestOf(call)], this.#activity(call, isRead))
     const tracked = this.#session.members.track(call)
     try {
       const output = await (isRead && call.ignoresCancel !== true
@@ -246,21 +260,28 @@ export class TemporalPorts implements Ports {
     }
   }
 
-  async #decide({ approval, failure }: Waiting): Promise<Decision | undefined> {
+  async #decide({ approval, failure, ask = 0 }: Waiting): Promise<Decision | undefined> {
     const session = this.#session
     const { remedies } = session
-    const over = (): boolean => session.decided || session.cancelRequested || session.remedies !== remedies
+    const hosts = approval?.heldHosts
+    const window = hosts && watchWindow({ run: session.identity, hosts }, this.#loaded.heartbeatTimeoutMs)
+    const over = (): boolean =>
+      session.decided || session.cancelRequested || session.remedies !== remedies || window?.isOver === true
     if (approval?.expiresMs === undefined) await condition(over)
     else {
       const leftMs = Math.max(1, Math.round(approval.expiresMs - Date.now()))
       await condition(over, leftMs, { summary: shortened(`${failure.summary}: expires`, 200) })
     }
+    window?.stop()
     if (session.lentTo) await this.#untilReturned()
     const decision = session.takeDecision()
     if (decision) return decision
     if (session.remedies !== remedies && !session.cancelRequested) return undefined
     if (session.cancelRequested || !approval) throw new RunCancelled()
-    throw session.expired(approval)
+    if (!window) throw session.expired(approval)
+    const changed = new WindowChanged()
+    session.note({ kind: 'expired', ask, message: changed.message })
+    throw changed
   }
 
   decideEarly(isWithdrawn: () => boolean): Promise<Decision | undefined> {

@@ -216,6 +216,8 @@ export interface Action extends ActionSpec {
   readonly ofUser?: true
   /** Set for a change whose content the user supplies. The run checks that it has not stopped a member. */
   readonly mayDisrupt?: true
+  /** Set if the action can declare an outage or a data loss, whatever its effect. */
+  readonly declaresHarm?: true
   /** Set for an emergency stop, which goes on if most hosts are off. The lock leases on the others still count. */
   readonly needsNoMajority?: true
   /** Validates an input. Throws an `InputError` that lists every invalid field. */
@@ -337,7 +339,7 @@ type Derived =
 
 export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> extends Omit<
   Action,
-  Derived | 'ofUser'
+  Derived | 'ofUser' | 'declaresHarm'
 > {
   readonly names?: Readonly<Partial<Record<keyof NoInfer<In>['shape'], NameKind>>>
   readonly input: In
@@ -374,6 +376,7 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     ...{ name, title, doc, effect, needs, subject, example },
     ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt }),
     ...defined({ needsNoMajority, replaces, backsUp }),
+    ...(definition.harm && { declaresHarm: true as const }),
     input: z.toJSONSchema(input, { io: 'input' }) as JsonSchema,
     output: z.toJSONSchema(output) as JsonSchema,
     timeoutMs: definition.timeoutMs ?? 60_000,

@@ -5,7 +5,7 @@ import type { Action, ActionContext, PreparedAction } from '../action/action.ts'
 
 type ReadApprovals = (needed: Harm) => Promise<RunApprovals | undefined>
 
-interface HarmfulCall {
+export interface HarmfulCall {
   readonly action: Pick<Action, 'name' | 'effect'>
   readonly prepared: PreparedAction
   readonly request: Pick<ActionRequest, 'run' | 'approvals' | 'approved'>
@@ -15,7 +15,7 @@ interface HarmfulCall {
  * Returns a call's impact (such as an outage), as declared by the action or implied by its effect. Undefined for a
  * read.
  */
-function harmOf({ action: { effect }, prepared, request }: HarmfulCall): Harm | undefined {
+export function harmOf({ action: { effect }, prepared, request }: HarmfulCall): Harm | undefined {
   if (effect === 'read') return undefined
   const { harm, disrupts } = prepared
   const isOutage =

@@ -30,6 +30,8 @@ import { completeContext, type OwnParts } from './context.ts'
 import { commandObserver } from './observers.ts'
 import { type ActionEnd, recordedCall, type RecordedCall } from './recorded-call.ts'
 import { withinTime } from '../../common/within-time.ts'
+import { observeStanding, targetMember } from './standing.ts'
+import { guardWindow, type WhyClosed } from './windows.ts'
 import { workerFiles } from './worker-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { auditOutageCode, auditWaitMs, type Outage, outageIn } from '../../../dsl/util/outage.ts'
@@ -60,6 +62,10 @@ export interface Attempt extends HeldLocks {
   readonly recordWaitMs?: number
   /** Returns true if the run was cancelled. Missing if cancellation does not stop this step. */
   readonly isCancelRequested?: () => Promise<boolean>
+  /** Missing without a policy's windows and freezes. */
+  readonly whyClosed?: WhyClosed
+  /** If set, the change is checked but not made, and the result is an `Assessment`. Only a refusal is recorded. */
+  readonly isAssessment?: true
   readonly tryPlan?: TryPlan
   readonly findWaitingRun?: ActionContext['findWaitingRun']
   readonly lenientScripts?: true
@@ -114,7 +120,7 @@ async function executeRecorded(execution: ActionExecution): Promise<Json> {
     try {
       if (outage) await resume(execution, outage)
       const ended = await execute(execution)
-      await record.ended(ended)
+      if (!attempt.isAssessment) await record.ended(ended)
       return ended.output
     } catch (error) {
       if (attempt.signal.aborted) {
@@ -241,7 +247,7 @@ async function execute(execution: ActionExecution): Promise<ActionEnd> {
   const { action, request, attempt, record } = execution
   const prepared = action.prepare(request.with)
   if (request.gate) return { name: 'action.done', output: await runGate(execution, prepared, request.gate) }
-  await record.begin()
+  if (!attempt.isAssessment) await record.begin()
   const limits = {
     ms: attempt.timeoutMs ?? action.timeoutMs,
     signal: AbortSignal.any([attempt.signal, record.recorder.signal]),
@@ -257,8 +263,9 @@ async function runOnce(
   const context = await contextFor(execution, signal)
   const own = withStepLog(execution, context)
   const found = await asked.probe?.(own)
-  if (found !== undefined) return { name: 'action.found', output: asJson(found) }
   const { action, request, attempt } = execution
+  if (found !== undefined)
+    return { name: 'action.found', output: attempt.isAssessment ? null : asJson(found) }
   const { inventory } = context
   const prepared = withGuardedCluster({ action, prepared: asked, request, inventory })
   await requireLocks({ action, prepared, request, inventory }, attempt, signal)
@@ -267,12 +274,18 @@ async function runOnce(
   const release = acquireDisruptionLock(context, prepared.disrupts?.cluster)
   try {
     await requirePreconditions(prepared, context)
-    await recordGuard(execution, prepared, await runGuards(action, prepared, context, execution.environment))
+    const overridden = await runGuards(action, prepared, context, execution.environment)
+    const late = await guardWindow({ action, prepared, request }, context, attempt.whyClosed, overridden)
+    if (attempt.isAssessment) return { name: 'action.done', output: await assess(prepared, context) }
+    await recordGuard(execution, prepared, [...overridden, ...late])
     return { name: 'action.done', output: asJson(await prepared.run(own)) }
   } finally {
     release()
   }
 }
+
+const assess = async (prepared: PreparedAction, context: ActionContext): Promise<Json> =>
+  asJson({ ...(await observeStanding(context)), target: targetMember(prepared, context) })
 
 /** Guards can run the commands of a custom kind, but only the step's own commands belong in its log. */
 const withStepLog = ({ record }: ActionExecution, context: ActionContext): ActionContext => ({

@@ -1,0 +1,88 @@
+import { hostsNamedBy } from '../../dsl/inventory/lock-rules.ts'
+import { longestWaitMs } from '../../dsl/program/program.ts'
+import { subjectNames } from '../../dsl/program/subject-names.ts'
+import type { ActionCall, Approval, Override } from '../contract/ports.ts'
+import { escaped } from './escaped.ts'
+import { StepFailure, WindowChanged } from './failure.ts'
+import type { CallAt, Run } from './run.ts'
+
+/** What a run does about the policy's maintenance windows and freezes. The executor decides which steps they hold. */
+
+/** Finds out whether the run is a repair. Its own changes can cause urgent findings, so this comes before the first. */
+export function examineForWindows(
+  { ports: { process }, memory }: Run,
+  call: ActionCall,
+): Promise<void> | undefined {
+  if (!process?.hasWindows || memory.windows?.isRepair !== undefined || call.quorum === 'lost')
+    return undefined
+  const keep = (isRepair = false) => void (memory.windows = { ...memory.windows, isRepair })
+  return process.observe({ diagnose: true }).then(
+    ({ isRecommended }) => keep(isRecommended),
+    (error: unknown) => (error instanceof StepFailure ? keep() : Promise.reject(error)),
+  )
+}
+
+/** Adds what the executor needs to know. Emergency access holds for the rest of the run. */
+export function withWindowFacts({ memory }: Run, call: ActionCall): ActionCall {
+  const used = memory.overrides.find(({ guard }) => guard === 'window')
+  const emergency: readonly Override[] = used
+    ? [{ guard: used.guard, by: used.by, comment: used.comment, reason: used.reason }]
+    : []
+  return {
+    ...call,
+    ...(memory.windows && { windows: memory.windows }),
+    ...(used && { overrides: [...(call.overrides ?? []), ...emergency] }),
+  }
+}
+
+/** Notes that the work on a member or host has begun. */
+export function noteDisruption({ ports, program, memory }: Run, call: ActionCall): void {
+  if (ports.policy && program.actions[call.action]?.effect === 'disrupt')
+    memory.windows = { ...memory.windows, continues: subjectNames(call.with) }
+}
+
+/** Waits until the window opens, or until someone with emergency access lets the run go on. */
+export async function pauseForWindow(at: CallAt, why: string): Promise<void> {
+  const { run, direction, context, call } = at
+  const { memory, outline } = run
+  const isOverridden = () => memory.overrides.some(({ guard }) => guard === 'window')
+  try {
+    const question = questionOf(
+      call,
+      why,
+      run.override?.guards.includes('window') ? run.override.reason : undefined,
+    )
+    const shared = { isAnswered: isOverridden, approved: () => undefined }
+    const { by, reason: comment } = await direction.ask(at, call.summary, question, shared)
+    const override = { guard: 'window', by, comment, reason: run.override?.reason ?? comment }
+    if (!isOverridden())
+      memory.keepOverride({
+        ...override,
+        step: call.step,
+        summary: call.summary,
+        refusal: why,
+        atMs: run.ports.now(),
+      })
+  } catch (error) {
+    if (!(error instanceof WindowChanged)) throw error
+  }
+  outline.mark(context.path, { status: 'running', note: '' })
+  run.report(direction.phase)
+}
+
+function questionOf(call: ActionCall, why: string, reason: string | undefined): Approval {
+  const lines = [
+    why,
+    reason === undefined
+      ? `The run has paused before "${call.summary}". It will continue by itself as soon as changes are allowed.`
+      : `Go on with "${call.summary}" and the rest of the run anyway? The reason for the emergency: ${reason}`,
+  ]
+  return {
+    message: lines.join('\n'),
+    markdown: lines.map((line) => escaped(line, 1500)).join('  \n'),
+    overrides: 'window',
+    heldHosts: hostsNamedBy(call.with),
+    // Nobody has to act during a pause.
+    ...(reason === undefined && { remindMs: longestWaitMs }),
+  }
+}
