@@ -161,7 +161,7 @@ function questionBlocks(decision: Report['decisions'][number]): Blocks {
         one.why && phrase`: ${one.why}`,
         decisionOrigin(one),
       ]),
-      ...(unanswered === undefined ? [] : [phrase`Timed out without an answer: ${unanswered}`]),
+      ...(unanswered === undefined ? [] : [phrase`Closed without an answer: ${unanswered}`]),
       ...(answers.length === 0 && unanswered === undefined ? [ownText('No answer was recorded.')] : []),
     ]),
   ]

@@ -16,6 +16,7 @@ import { loadOwn } from '../../worker/runbooks/own-actions.ts'
 import { ownRunbooks, readRunbooks } from '../../worker/runbooks/runbooks.ts'
 import { serveOwn } from '../../worker/runbooks/serve-own.ts'
 import { loadPolicy } from '../../worker/settings/policy.ts'
+import { findBrokenHooks } from '../../worker/start/load-hooks.ts'
 import { unknownName } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { seeInventory } from '../files/current-inventory.ts'
@@ -84,6 +85,12 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       findInvalidRunbooks(configuration.runbooks, actionsOf(configuration)),
     )
     for (const fault of faults?.values() ?? []) findings.push(settings.warning(fault, lintRemedy))
+    const broken = await tried('settings', 'problem', async () => {
+      const runbooks = [ownRunbooks(), ...configuration.runbooks.filter((path) => existsSync(path))]
+      return inventory && findBrokenHooks(inventory, { runbooks, catalogue: actionsOf(configuration) })
+    })
+    for (const why of broken?.slice(0, 10) ?? [])
+      findings.push(settings.problem(why, 'Fix the runbook, or "hooks" in the inventory.'))
     const channels = await tried('notices', 'problem', async () =>
       learnChannels(await readChannels(configuration.notify, process.cwd())),
     )

@@ -11,7 +11,7 @@ import { orElse } from '../../dsl/util/attempt.ts'
 import { defined, isJsonMap, type Json, mapValues, own, type Values } from '../../dsl/util/json.ts'
 import type { WorkerParts } from '../parts.ts'
 import { compiledOnce } from '../runbooks/compiled-once.ts'
-import { readRunbooks } from '../runbooks/runbooks.ts'
+import { readRunbooks, type RunbookOnDisk } from '../runbooks/runbooks.ts'
 import { keptOf, type Loaded } from './load.ts'
 
 type Parts = Pick<WorkerParts, 'catalogue' | 'runbooks'>
@@ -40,21 +40,41 @@ export async function withHooks<Run extends Pick<Loaded, 'program' | 'inputs' | 
   const cluster = own(inventory.clusters, clusterOf(run) ?? '')
   const events = eventsOf(run.program, catalogue).filter((event) => cluster?.hooks?.[event]?.length)
   if (cluster === undefined || events.length === 0) return run
-  const sources = await readRunbooks(runbooks)
-  const load = (event: HookEvent, name: string): Hook => {
+  const files = { sources: await readRunbooks(runbooks), catalogue, inventory }
+  const hooks = events.map((event) => [event, loadHooks(cluster, event, run.inputs, files)])
+  const program: Program = { ...run.program, hooks: Object.fromEntries(hooks) }
+  return { ...run, program, hash: digestOf(program), runbookHash: run.hash }
+}
+
+interface Files extends Pick<Parts, 'catalogue'> {
+  readonly sources: readonly RunbookOnDisk[]
+  readonly inventory: Inventory
+}
+
+const loadHooks = (cluster: Cluster, event: HookEvent, inputs: Values, files: Files): readonly Hook[] =>
+  (cluster.hooks?.[event] ?? []).map((name) => {
+    const { sources, catalogue, inventory } = files
     try {
       const { program } = compiledOnce(name, sources, catalogue)
       const why = whyNoHook(program, event, (action) => canDisrupt(catalogue.get(action)))
       if (why !== undefined) throw new InputError(why)
-      return { name, program, ...defined({ inventory: readBy(program, cluster, run.inputs, inventory) }) }
+      return { name, program, ...defined({ inventory: readBy(program, cluster, inputs, inventory) }) }
     } catch (error) {
       if (!(error instanceof InputError)) throw error
-      return { name, problem: `The ${event} hook "${name}" of ${cluster.name} cannot run. ${error.message}` }
+      return { name, problem: `The ${event} hook "${name}" cannot run. ${error.message}` }
     }
-  }
-  const hooks = events.map((event) => [event, cluster.hooks?.[event]?.map((name) => load(event, name))])
-  const program: Program = { ...run.program, hooks: Object.fromEntries(hooks) }
-  return { ...run, program, hash: digestOf(program), runbookHash: run.hash }
+  })
+
+/** Returns why hooks of the inventory cannot run, with each reason once. */
+export async function findBrokenHooks(
+  inventory: Inventory,
+  { catalogue, runbooks }: Parts,
+): Promise<readonly string[]> {
+  const files = { sources: await readRunbooks(runbooks), catalogue, inventory }
+  const hooks = Object.values(inventory.clusters).flatMap((cluster) =>
+    hookEvents.flatMap((event) => loadHooks(cluster, event, {}, files)),
+  )
+  return [...new Set(hooks.flatMap(({ problem }) => problem ?? []))]
 }
 
 function eventsOf(program: Program, catalogue: Parts['catalogue']): readonly HookEvent[] {

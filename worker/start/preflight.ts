@@ -29,13 +29,14 @@ export async function preflight(
   const read = unrecordedReads(run, parts, signal)
   // A long loop must not block heartbeats and other activities on this thread.
   let steps = 0
-  const changes = await findUpcomingChanges(request, read, () =>
+  const possible = await findUpcomingChanges(request, read, () =>
     ++steps % 200 === 0 ? setImmediate() : undefined,
   )
+  const changes = possible.filter(({ isDormant }) => !isDormant)
   const outside = outsideLock(changes, request, catalogue, await environment.inventory())
   if (outside.some(({ optional }) => !optional)) return withinPayload(outside)
   const [against, unmet, blind] = await Promise.all([
-    findProcessRefusals(changes, request, parts, signal),
+    findProcessRefusals(possible, request, parts, signal),
     findUnmetPreconditions(changes, { run, catalogue, environment, signal, optionalToo }),
     isPlan ? withoutLeases(changes, run, parts) : [],
   ])

@@ -20,7 +20,7 @@ export async function findProcessRefusals(
   signal: AbortSignal,
 ): Promise<readonly UnmetPrecondition[]> {
   const [first] = changes
-  if (first === undefined || request.program.quorum === 'lost') return []
+  if (first === undefined) return []
   const refusals = [...(await ofWindows(changes, request, parts)), ...ofHooks(first, request)]
   if (refusals.length === 0) return []
   const context = await observingContext(request.run, parts, signal)
@@ -34,7 +34,9 @@ async function ofWindows(
   { run, windows }: PreflightRequest,
   parts: WorkerParts,
 ): Promise<readonly UnmetPrecondition[]> {
-  const disruptions = changes.filter(({ action = '' }) => canDisrupt(parts.catalogue.get(action)))
+  const disruptions = changes.filter(
+    ({ action = '', quorum }) => quorum === 'kept' && canDisrupt(parts.catalogue.get(action)),
+  )
   const [first] = disruptions
   if (windows === undefined || first === undefined) return []
   const hosts = [...new Set(disruptions.flatMap((change) => hostsNamedBy(change.with)))]
@@ -53,7 +55,7 @@ const closedText = ({ why, opens }: Closure, hasEmergency: boolean): string =>
   ]).join(' ')
 
 const ofHooks = ({ step }: UpcomingChange, { program }: PreflightRequest): readonly UnmetPrecondition[] =>
-  hooksOf(program).flatMap(({ problem, ...hook }) =>
+  (program.quorum === 'lost' ? [] : hooksOf(program)).flatMap(({ problem, ...hook }) =>
     problem === undefined
       ? []
       : {

@@ -400,8 +400,11 @@ export interface Approval {
   readonly given?: readonly Decision[]
   /** The guard to override. */
   readonly overrides?: string
-  /** Set if the run waits for a maintenance window: the hosts that its next step names. */
-  readonly heldHosts?: readonly string[]
+  /**
+   * Set if a maintenance window or a freeze holds back a step on these hosts. `isPause` unless the run was started as an
+   * emergency.
+   */
+  readonly window?: { readonly hosts: readonly string[]; readonly isPause: boolean }
   /** The impact being approved, such as an outage or data loss. */
   readonly harm?: Harm
   /** The policy rules that apply to that impact. */

@@ -39,4 +39,6 @@ export interface UpcomingChange {
   readonly quorum: Quorum
   /** The run might not need this change: its condition is not known yet, or it can be skipped, rescued or ignored. */
   readonly optional: boolean
+  /** Not needed now, but an earlier change may alter that. Nothing is known about its inputs. */
+  readonly isDormant?: true
 }

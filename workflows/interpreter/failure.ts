@@ -28,7 +28,9 @@ export class StepFailure extends Error {
 /** Ends a pause for a maintenance window, which has opened or is closed for another reason. */
 export class WindowChanged extends StepFailure {
   constructor() {
-    super('refused', 'the window has opened, or the policy has changed', { guard: 'window' })
+    super('refused', 'the run went on, because the window had opened or the policy had changed', {
+      guard: 'window',
+    })
   }
 }
 

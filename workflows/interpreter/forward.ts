@@ -198,7 +198,15 @@ export class Forward implements Direction {
 
   /** Asks about a hook that has held a step back. Neither `rescue` nor `continue` can bypass this. */
   #askAboutHook(at: FailedStep, hooks: Hooks): Promise<'retry' | 'continue'> {
-    const failed = { ...at, failure: { ...at.failure, summary: hooks.failed?.summary ?? at.failure.summary } }
+    const { summary, message } = at.failure
+    const held = at.step === lastCheck ? '' : `\nThe run has stopped before "${summary}".`
+    const failure = {
+      ...at.failure,
+      kind: 'failed',
+      summary: hooks.failed?.summary ?? summary,
+      message: message + held,
+    } as const
+    const failed = { ...at, failure }
     const { decisions } = hooks
     return this.#whileOthersWait(failed, async () => {
       if (hooks.decisions > decisions) return 'retry'

@@ -16,6 +16,7 @@ import { refused, StepFailure } from './failure.ts'
 import { type HookFailure, HookSeries, type Occasion } from './hook-series.ts'
 import type { CallAt, Hooks, Run } from './run.ts'
 import type { InitialValues } from './scope.ts'
+import { looksDown } from './windows.ts'
 
 export const hookFailed = 'hook-failed' satisfies RefusalCode
 
@@ -123,7 +124,7 @@ export class RunHooks implements Hooks {
     if (assessment === null) return undefined
     if (!isCleanUp && !assessment.isDown) this.#refuseIfFailed()
     const place = { side: 'before', anchor: call.step, goesOn: isCleanUp } as const
-    if (isFirst) await this.#begin(assessment, place)
+    if (isFirst) await this.#begin(assessment, { ...place, anchor: call.step.replace(/\[.*/, '') })
     const target = assessment.members.find(({ name }) => name === assessment.target)
     if (target === undefined || assessment.isDown) return undefined
     // The guard has just accepted the other members, so they take over before this one leaves.
@@ -135,9 +136,9 @@ export class RunHooks implements Hooks {
 
   /** Makes sure that a change will not be refused, so that approvals and guards come before its hooks. */
   async #assess({ call }: CallAt, isCleanUp: boolean): Promise<Assessment | null> {
-    const seen = this.#series.state.inService ? undefined : this.#ports.lastSeen()
-    if (call.quorum === 'lost' || seen?.every(({ healthy, serves }) => !healthy && serves !== 'yes'))
-      return { members: [], isDown: true }
+    // The run's last observation may be from before the members that it has started since.
+    const isDown = this.#series.state.inService ? call.quorum === 'lost' : looksDown(this.#ports, call)
+    if (isDown) return { members: [], isDown }
     return this.#ports.assess(call).catch((error: unknown) => {
       if (!isCleanUp) throw error
       return unlessFailure(error) ?? null
@@ -250,8 +251,7 @@ export class RunHooks implements Hooks {
   }
 }
 
-const refusalOf = ({ summary, why }: HookFailure): StepFailure =>
-  refused(hookFailed, `The ${summary} failed, so the run has not gone on. ${why}`)
+const refusalOf = ({ why }: HookFailure): StepFailure => refused(hookFailed, why)
 
 function unlessFailure(error: unknown): undefined {
   if (!(error instanceof StepFailure)) throw error

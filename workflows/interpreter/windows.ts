@@ -1,6 +1,7 @@
 import { hostsNamedBy } from '../../dsl/inventory/lock-rules.ts'
 import { longestWaitMs } from '../../dsl/program/program.ts'
 import { subjectNames } from '../../dsl/program/subject-names.ts'
+import type { ProcessPorts } from '../contract/change-process.ts'
 import type { ActionCall, Approval, Override } from '../contract/ports.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure, WindowChanged } from './failure.ts'
@@ -9,17 +10,25 @@ import type { CallAt, Run } from './run.ts'
 /** What a run does about the policy's maintenance windows and freezes. The executor decides which steps they hold. */
 
 /** Finds out whether the run is a repair. Its own changes can cause urgent findings, so this comes before the first. */
-export function examineForWindows(
-  { ports: { process }, memory }: Run,
-  call: ActionCall,
-): Promise<void> | undefined {
-  if (!process?.hasWindows || memory.windows?.isRepair !== undefined || call.quorum === 'lost')
-    return undefined
+export function examineForWindows(run: Run, call: ActionCall): Promise<void> | undefined {
+  const { memory, ports } = run
+  if (!ports.process?.hasWindows || memory.windows?.isRepair !== undefined) return undefined
   const keep = (isRepair = false) => void (memory.windows = { ...memory.windows, isRepair })
-  return process.observe({ diagnose: true }).then(
+  if (looksDown(ports.process, call)) return keep(true)
+  return ports.process.observe({ diagnose: true }).then(
     ({ isRecommended }) => keep(isRecommended),
     (error: unknown) => (error instanceof StepFailure ? keep() : Promise.reject(error)),
   )
+}
+
+/**
+ * Judges by what the run has already seen, because asking dead hosts again would delay their recovery. A restore can
+ * also be over a cluster that serves.
+ */
+export function looksDown(ports: ProcessPorts, { quorum }: ActionCall): boolean {
+  const seen = ports.lastSeen()
+  if (seen === undefined) return quorum === 'lost'
+  return seen.every(({ healthy, serves }) => !healthy && serves !== 'yes')
 }
 
 /** Adds what the executor needs to know. Emergency access holds for the rest of the run. */
@@ -81,7 +90,7 @@ function questionOf(call: ActionCall, why: string, reason: string | undefined): 
     message: lines.join('\n'),
     markdown: lines.map((line) => escaped(line, 1500)).join('  \n'),
     overrides: 'window',
-    heldHosts: hostsNamedBy(call.with),
+    window: { hosts: hostsNamedBy(call.with), isPause: reason === undefined },
     // Nobody has to act during a pause.
     ...(reason === undefined && { remindMs: longestWaitMs }),
   }

@@ -1,3 +1,4 @@
+import { modelStanding } from '../../dsl/inventory/cluster-model.ts'
 import { hostsNamedBy } from '../../dsl/inventory/lock-rules.ts'
 import { hooksOf, hookSummary } from '../../dsl/program/hooks.ts'
 import type { HookEvent, UsesStep } from '../../dsl/program/program.ts'
@@ -25,7 +26,7 @@ export class PlanHooks {
     const { start, notes } = this.#lines
     if (start.program.hooks === undefined) return
     const { members = [] } = notes.model ?? {}
-    const isDown = here.quorum === 'lost' || (members.length > 0 && members.every(({ up }) => !up))
+    const isDown = notes.model ? modelStanding(notes.model).margin < 0 : here.quorum === 'lost'
     if (!this.#hasBegun) {
       for (const { name, host, up } of members) if (up && !isDown) this.#known.add(`${name}@${host}`)
       if (!isDown) this.#add('beforeRun', here)
@@ -76,6 +77,7 @@ export class PlanHooks {
       this.#lines.notes.add({
         step,
         kind: 'hook',
+        effect: hook.program?.effect ?? 'change',
         summary: hookSummary(hook, member),
         depth,
         happens,

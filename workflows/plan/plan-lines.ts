@@ -174,6 +174,25 @@ export class PlanLines {
     })
   }
 
+  /** Records the disruptions in a step that only seems unneeded, because a closed window refuses them too. */
+  noteDormant(step: Step, here: PlanContext): void {
+    if (this.start.preflight === undefined) return
+    if ('steps' in step) for (const inner of step.steps) this.noteDormant(inner, here)
+    if (step.kind !== 'uses' || this.start.program.actions[step.uses]?.effect !== 'disrupt') return
+    const { path, quorum } = here
+    const summary = this.summary(step, here)
+    this.notes.changes.push({
+      step: path,
+      summary,
+      action: step.uses,
+      with: {},
+      unknown: [],
+      quorum,
+      optional: true,
+      isDormant: true,
+    })
+  }
+
   #noteNoReturn(step: Step, here: PlanContext): void {
     if (step.noReturn === undefined) return
     const why = renderText(step.noReturn, knownValues(here))

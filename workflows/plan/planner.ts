@@ -142,6 +142,7 @@ export class Planner {
     const { certainty = 'sure', because = 'the condition is re-evaluated' } = here.condition ?? {}
     this.#lines.add(step, here, { certainty }, 'no')
     if (certainty !== 'now') return
+    this.#lines.noteDormant(step, here)
     const summary = this.#lines.summary(namedIn(step), here)
     this.notes.leaveOpen(`“${summary}” is not currently needed. The run will check again because ${because}.`)
     doubtVariables([step], here, { kind: 'now', because })
@@ -273,6 +274,7 @@ export class Planner {
       await this.#walk(step.steps, { ...inside(here), happens: 'perhaps' })
       this.notes.maySkip(model, this.#lines.summary(step, here))
     } else {
+      if (items.value.length === 0 && items.doubt) this.#lines.noteDormant(step, here)
       const said = paceOf(step, items.value.length, here)
       this.#lines.add(step, here, { ...certaintyOf(items), ...said, ...this.#lines.undoOf(step, here) })
       for (const [index, body] of iterations(items.value, step, here).entries()) {

@@ -263,7 +263,7 @@ export class TemporalPorts implements Ports {
   async #decide({ approval, failure, ask = 0 }: Waiting): Promise<Decision | undefined> {
     const session = this.#session
     const { remedies } = session
-    const hosts = approval?.heldHosts
+    const hosts = approval?.window?.hosts
     const window = hosts && watchWindow({ run: session.identity, hosts }, this.#loaded.heartbeatTimeoutMs)
     const over = (): boolean =>
       session.decided || session.cancelRequested || session.remedies !== remedies || window?.isOver === true
