@@ -42,7 +42,9 @@ export function hooksText(program: Program): string | undefined {
     const names = hooksOf(program, event).map(({ name }) => name)
     return names.length === 0 ? [] : hookSummary({ name: listed(names), event }).replace('hook ', '')
   })
-  return parts.length === 0 ? undefined : `Hooks: ${parts.join('; ')}.`
+  const mayBeDown = program.quorum === 'lost' && hooksOf(program, 'beforeRun', 'beforeMember').length > 0
+  const proviso = mayBeDown ? ' None runs while the cluster is down.' : ''
+  return parts.length === 0 ? undefined : `Hooks: ${parts.join('; ')}.${proviso}`
 }
 
 /** Returns why a runbook cannot be a hook for this event, if it cannot. */

@@ -293,6 +293,11 @@ test('the last hook has ten seconds if the run leaves its cluster down', async (
   expect(calls.slice(1).map(({ timeoutMs }) => timeoutMs)).toEqual([10_000, 10_000])
 })
 
+test('so does that of a run that has stopped its cluster', async () => {
+  const { calls } = await play(`${stop('h1')}, ${stop('h2')}`)
+  expect(calls.at(-1)).toMatchObject({ step: 'hook-afterRun-close/uses-2', timeoutMs: 10_000 })
+})
+
 test('the question names the hooks, and the steps show each call under a path of its own', async () => {
   const { waits, views } = await play(`${approve}, ${stop('h1')}, ${start('h1')}, ${gate}, ${stop('h1')}`, {
     decide: ['approve'],

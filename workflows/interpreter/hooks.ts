@@ -39,6 +39,8 @@ export class RunHooks implements Hooks {
   #failure: HookFailure | undefined
   /** The members whose disruption is in progress. */
   readonly #busy: string[] = []
+  /** The last observation after the steps. */
+  #atEnd: Standing | undefined
   #queue: Promise<unknown> = Promise.resolve()
 
   constructor(run: Run, ports: ProcessPorts, initial: InitialValues) {
@@ -97,7 +99,7 @@ export class RunHooks implements Hooks {
     const series = this.#series
     if (series.state.inService === undefined) return
     const standing = outcome === 'done' ? undefined : await this.#observeAtEnd(outcome === 'rolledBack')
-    const isDown = standing?.isDown ?? (outcome !== 'done' && series.state.wasDown)
+    const isDown = this.#atEnd?.isDown ?? series.state.wasDown
     const place = {
       ...atEnd,
       goesOn: true,
@@ -202,6 +204,7 @@ export class RunHooks implements Hooks {
     if (inService === undefined) return undefined
     const members = out.filter(({ wasHealthy }) => wasHealthy).map(({ member }) => member)
     const standing = await this.#tryToObserve(isPatient ? { awaited: { members, patienceMs } } : {})
+    this.#atEnd = standing
     const remains = ({ member, host }: OutOfService) =>
       standing?.members.some((one) => one.name === member || one.host === host) ?? true
     this.#series.keep({ out: out.filter(remains) })

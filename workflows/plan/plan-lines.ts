@@ -178,13 +178,13 @@ export class PlanLines {
   noteDormant(step: Step, here: PlanContext): void {
     if (this.start.preflight === undefined) return
     if ('steps' in step) for (const inner of step.steps) this.noteDormant(inner, here)
-    if (step.kind !== 'uses' || this.start.program.actions[step.uses]?.effect !== 'disrupt') return
+    const action = step.kind === 'uses' ? this.start.program.actions[step.uses] : undefined
+    if (action?.effect !== 'disrupt') return
     const { path, quorum } = here
-    const summary = this.summary(step, here)
     this.notes.changes.push({
       step: path,
-      summary,
-      action: step.uses,
+      summary: action.title,
+      action: action.name,
       with: {},
       unknown: [],
       quorum,
