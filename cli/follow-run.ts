@@ -6,7 +6,8 @@ import { withInterrupt } from './interrupt.ts'
 import { exitCodeOf, runJson } from './run-outcome.ts'
 import { shortId } from './view/short-id.ts'
 
-export const runHelp = 'RUN is a full or partial run ID. You can omit it if exactly one run is active.'
+export const runHelp =
+  'RUN is a full or partial run ID. You can omit it if exactly one run is active, not counting those that wait for their time.'
 
 /** Flags shared by all commands that start a run. */
 export const startFlags = {
@@ -26,9 +27,10 @@ export async function afterStart(
   connection: TemporalConnection,
   id: string,
   invocation: Invocation,
+  untilScheduled = false,
 ): Promise<ExitCode> {
   const { flags, print } = invocation
-  if (!flags.on('detach')) return watchToEnd(connection, id, invocation)
+  if (!flags.on('detach')) return watchToEnd(connection, id, invocation, untilScheduled)
   const link = connection.ui?.run(id)
   print({ id, link }, [id, `quorate watch ${shortId(id)}`, ...(link === undefined ? [] : [link])].join('\n'))
   return exitCodes.done
@@ -39,6 +41,7 @@ export async function watchToEnd(
   connection: TemporalConnection,
   id: string,
   { terminal, flags, environment, local }: Invocation,
+  untilScheduled = false,
 ): Promise<ExitCode> {
   const json = flags.on('json')
   const { follow } = await import('./view/follow.ts')
@@ -49,6 +52,7 @@ export async function watchToEnd(
       terminal,
       json,
       output: followOutput({ environment }),
+      untilScheduled,
       untilWaiting: json || !terminal.live,
       signal: AbortSignal.any([interrupt, ...(local ? [local.leave.signal] : [])]),
       controls: {
@@ -63,7 +67,9 @@ export async function watchToEnd(
     if (interrupt.aborted || left === exitCodes.interrupted)
       return local ? exitCodes.interrupted : leave(last, id, terminal.err)
     if (last === undefined || (last.open && left !== undefined)) return exitCodes.unreachable
-    return exitCodeOf(last)
+    if (last.phase !== 'scheduled') return exitCodeOf(last)
+    if (!json) terminal.out(`\nTo cancel it: quorate cancel ${shortId(id)}`)
+    return exitCodes.done
   })
 }
 

@@ -25,7 +25,7 @@ export interface ClientOptions {
  */
 export interface Client {
   /** Determines what a run would do now, without changing anything. */
-  plan(runbook: string, inputs?: NamedValues): Promise<RunPlan>
+  plan(runbook: string, inputs?: NamedValues, options?: Pick<StartOptions, 'at'>): Promise<RunPlan>
   /** Starts a run and returns its ID. Invalid inputs fail the run before it changes anything. */
   start(runbook: string, inputs?: NamedValues, options?: StartOptions): Promise<string>
   /**
@@ -44,6 +44,8 @@ export interface Client {
 
 export interface StartOptions {
   readonly reason?: string
+  /** Has the run approved now, and starts it at this time: a `Date`, or text as for `quorate run --at`. */
+  readonly at?: Date | string
   /** Waits if another run holds the lock, instead of failing. */
   readonly wait?: boolean
   /** The ID of a waiting run. If it holds the lock, the new run repairs the cluster under that lock. */
@@ -90,7 +92,9 @@ export interface CurrentRun {
   readonly id: string
   readonly runbook: string
   readonly open: boolean
-  /** For example `running`, `waiting`, `done`, `failed` or `rolledBack`. Absent if unknown. */
+  /** The time for which the run is or was scheduled, in milliseconds since the Unix epoch. */
+  readonly scheduledMs?: number
+  /** For example `scheduled`, `running`, `waiting`, `done`, `failed` or `rolledBack`. Absent if unknown. */
   readonly phase?: string
   /** Absent while no worker is responding. */
   readonly steps?: readonly {

@@ -30,11 +30,23 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
     fallback: up,
     keys: () => ({ key: own, owner: findOwnerKey(settings, up) }),
   })
-  const start = (request: Omit<StartRequest, 'by'>, { reason, wait, under, key: once }: StartOptions = {}) =>
-    startRun(connection, { ...request, ...clusterIn(request.inputs), by, wait, under, reason, key: once })
+  const start = (
+    request: Omit<StartRequest, 'by'>,
+    { reason, wait, under, key: once, at }: StartOptions = {},
+  ) =>
+    startRun(connection, {
+      ...request,
+      ...clusterIn(request.inputs),
+      by,
+      wait,
+      under,
+      reason,
+      key: once,
+      at: timeText(at),
+    })
   return {
-    plan: async (runbook, inputs = {}) =>
-      planOf(await planRun(connection, { runbook, inputs, by, ...clusterIn(inputs) })),
+    plan: async (runbook, inputs = {}, { at } = {}) =>
+      planOf(await planRun(connection, { runbook, inputs, by, at: timeText(at), ...clusterIn(inputs) })),
     start: (runbook, inputs = {}, options = {}) => start({ runbook, inputs }, options),
     async startPlan({ text }, options) {
       const { plan, pin } = readPlan(text, 'the plan text')
@@ -62,6 +74,10 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
   }
 }
 
+/** `toJSON` returns null for an invalid date, which must not mean now. */
+const timeText = (at: StartOptions['at']): string | undefined =>
+  at instanceof Date ? (at.toJSON() ?? String(at)) : at
+
 const clusterIn = ({ cluster }: NamedValues) => (typeof cluster === 'string' ? { cluster } : {})
 
 function planOf(plan: Awaited<ReturnType<typeof planRun>>): RunPlan {
@@ -74,14 +90,14 @@ function planOf(plan: Awaited<ReturnType<typeof planRun>>): RunPlan {
   }
 }
 
-function runOf({ id, runbook, open, phase, status, ending, down }: RunSnapshot): CurrentRun {
+function runOf({ id, runbook, open, phase, status, ending, down, scheduledMs }: RunSnapshot): CurrentRun {
   const waiting = open ? status?.view.waiting : undefined
   return {
     id,
     runbook,
     open,
     ...(phase !== undefined && { phase }),
-    ...(down && { down }),
+    ...defined({ down, scheduledMs }),
     ...(status && {
       steps: status.view.steps.map(({ step, summary, depth, status: state }) => ({
         step,

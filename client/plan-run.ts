@@ -6,13 +6,16 @@ import { Rejected } from './errors.ts'
 import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { waitForResult } from '../dsl/util/temporal-result.ts'
-import type { StartRequest } from './start-run.ts'
+import { requireStartTime, type StartRequest } from './start-run.ts'
 import { defined } from '../dsl/util/json.ts'
 
 const planWorkflow: PlanWorkflow = 'quoratePlan'
 const planTimeoutMs = 15 * 60_000
 
-export type PlanOptions = Pick<StartRequest, 'runbook' | 'inputs' | 'cluster' | 'by' | 'reason' | 'via'>
+export type PlanOptions = Pick<
+  StartRequest,
+  'runbook' | 'inputs' | 'cluster' | 'by' | 'reason' | 'via' | 'at'
+>
 
 /**
  * Has a worker create a plan, because only workers can reach the hosts, and waits for the result. Throws `Rejected` for
@@ -26,15 +29,16 @@ export async function planRun(connection: TemporalConnection, options: PlanOptio
 /** Starts creating a plan without waiting for the result. */
 export async function startPlan(
   connection: TemporalConnection,
-  { runbook, inputs, cluster, by, reason, via }: PlanOptions,
+  { runbook, inputs, cluster, by, reason, via, at }: PlanOptions,
 ) {
+  requireStartTime(at)
   await requireWorker(connection)
   const request: PlanRequest = { runbook, inputs }
   const id = newRunId(`plan-${runbook}`, cluster)
   const memo: RunMemo = {
     by,
-    ...defined({ reason, via }),
-    ...proofOf(connection, { id, kind: 'plan', runbook, inputs, by }),
+    ...defined({ reason, via, at }),
+    ...proofOf(connection, { id, kind: 'plan', runbook, inputs, by, at }),
   }
   return connection.ask(() =>
     connection.client.workflow.start<(request: PlanRequest) => Promise<Plan>>(planWorkflow, {

@@ -32,6 +32,8 @@ export interface RunSummary {
   readonly signer?: string
   /** The last phase that the worker reported, or the outcome of a finished run. */
   readonly phase?: RunPhase
+  /** The time for which the run is or was scheduled. */
+  readonly scheduledMs?: number
   /** The run was terminated in Temporal. Its phase is `failed`. */
   readonly terminated?: true
   readonly cluster?: string
@@ -106,13 +108,23 @@ export async function listRuns(
   })
 }
 
+/** Lists the newest runs, and then the older ones that are still active, as a scheduled run is for days. */
+export async function listRecentAndOpen(
+  connection: TemporalConnection,
+  limit = 200,
+): Promise<readonly RunSummary[]> {
+  const recent = await listRuns(connection, { limit })
+  const open = recent.length < limit ? [] : await listRuns(connection, { open: true, limit })
+  return [...recent, ...open.filter(({ id }) => !recent.some((one) => one.id === id))]
+}
+
 /**
  * Like `findRun`, but if `text` is omitted and no run is active, falls back to a run that just finished (for example,
  * after a quick rollback).
  */
 export async function findRunToWatch(connection: TemporalConnection, text?: string): Promise<string> {
   if (text !== undefined) return findRun(connection, text)
-  const runs = await listRuns(connection, { limit: 200 })
+  const runs = (await listRuns(connection, { limit: 200 })).filter(({ phase }) => phase !== 'scheduled')
   const justEnded = runs.filter(({ endedMs = 0 }) => Date.now() - endedMs < 60_000)
   const [last] = justEnded.toSorted((one, other) => (other.endedMs ?? 0) - (one.endedMs ?? 0))
   return last === undefined || runs.some(({ open }) => open) ? pickRun(undefined, runs) : last.id
@@ -121,11 +133,15 @@ export async function findRunToWatch(connection: TemporalConnection, text?: stri
 /** Finds a run like `pickRun`. Also finds an exact ID that Temporal does not list yet. */
 export async function findRun(connection: TemporalConnection, text?: string): Promise<string> {
   if (text !== undefined && (await summarizeRun(connection, text)) !== undefined) return text
-  const runs = await listRuns(connection, { limit: 200 })
+  const runs = await listRecentAndOpen(connection)
   // Ignore an incident that is only waiting for the run it started.
   const isBehindItsRun = ({ id, runbook, thread }: RunSummary): boolean =>
     runbook === incidentWorkflow && runs.some((one) => one.open && one.id !== id && one.thread === thread)
-  return pickRun(text, text === undefined ? runs.filter((run) => !isBehindItsRun(run)) : runs)
+  if (text !== undefined) return pickRun(text, runs)
+  return pickRun(
+    text,
+    runs.filter((run) => !isBehindItsRun(run) && run.phase !== 'scheduled'),
+  )
 }
 
 /**
@@ -262,6 +278,7 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
   const cluster = typedSearchAttributes.get(attributes.cluster)
   const [signer, lock, thread] = ['signer', 'lock', 'thread'].map((name) => textIn(memo?.[name]))
   const by = typedSearchAttributes.get(attributes.by) ?? textIn(memo?.['by'])
+  const scheduledMs = timeIn(memo?.['scheduledMs'])
   const down = open ? downMembersIn(memo?.['down']) : []
   return {
     id: workflowId,
@@ -269,11 +286,14 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
     open,
     // Temporal's own time is that of the latest execution.
     startedMs: firstStartOf(memo?.['startedMs'], startTime.getTime()),
-    ...defined({ endedMs: closeTime?.getTime(), by, signer, cluster, lock, thread, phase }),
+    ...defined({ endedMs: closeTime?.getTime(), by, signer, cluster, lock, thread, phase, scheduledMs }),
     ...(down.length > 0 && { down }),
     ...(status.name === 'TERMINATED' && { terminated: true }),
   }
 }
+
+const timeIn = (value: unknown): number | undefined =>
+  typeof value === 'number' && value > 0 && value < Date.UTC(3000) ? value : undefined
 
 const textIn = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined)
 

@@ -1,6 +1,10 @@
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
-import { defined } from '../dsl/util/json.ts'
+import { runOptionsKey } from '../dsl/program/run-options.ts'
+import { parseStartTime } from '../dsl/program/start-time.ts'
+import { messageOf } from '../dsl/util/text.ts'
+import { Rejected } from './errors.ts'
+import { defined, mapIn } from '../dsl/util/json.ts'
 import type { PlanPin, RunMemo } from '../workflows/contract/run-api.ts'
 import { proofOf, type TemporalConnection, requireWorker } from './connection.ts'
 import { newRunId } from '../dsl/program/run-id.ts'
@@ -14,6 +18,8 @@ export interface StartRequest {
   /** The cluster, for the run's ID and title. */
   readonly cluster?: string | undefined
   readonly by: string
+  /** Has the run approved now, and starts it at this time. See `parseStartTime`. */
+  readonly at?: string | undefined
   /** Waits in the queue while another run holds the cluster's lock. */
   readonly wait?: boolean | undefined
   /** The ID of a waiting run whose lock this run borrows, as a remedy. */
@@ -35,10 +41,20 @@ export interface StartRequest {
   readonly key?: string | undefined
 }
 
+/** Throws `Rejected` if a time is given, and a run cannot be scheduled for it. */
+export function requireStartTime(at: string | undefined): void {
+  try {
+    if (at !== undefined) parseStartTime(at, Date.now())
+  } catch (error) {
+    throw new Rejected(`${messageOf(error)} Nothing was started.`)
+  }
+}
+
 /** Starts a run and returns its ID. Throws `Unreachable` without starting anything if there is no worker. */
 export async function startRun(connection: TemporalConnection, request: StartRequest): Promise<string> {
+  requireStartTime(request.at)
   await requireWorker(connection)
-  const { runbook, inputs, cluster, key, override = [], ...others } = request
+  const { runbook, inputs, cluster, key, override = [], at, ...others } = request
   const memo: RunMemo = { wait: false, ...defined(others), ...(override.length > 0 && { override }) }
   const workflowId = key === undefined ? newRunId(runbook, cluster) : runIdOf(runbook, cluster, key)
   const proof = proofOf(connection, {
@@ -48,6 +64,7 @@ export async function startRun(connection: TemporalConnection, request: StartReq
     inputs,
     by: request.by,
     override,
+    at,
   })
   try {
     await connection.ask(() =>
@@ -55,7 +72,10 @@ export async function startRun(connection: TemporalConnection, request: StartReq
         taskQueue: connection.taskQueue,
         workflowId,
         workflowIdReusePolicy: 'REJECT_DUPLICATE',
-        args: [inputs],
+        // An older worker refuses an unknown option. It would ignore a memo, and start at once.
+        args: [
+          at === undefined ? inputs : { ...inputs, [runOptionsKey]: { ...mapIn(inputs[runOptionsKey]), at } },
+        ],
         workflowTaskTimeout,
         memo: { ...memo, ...proof },
         staticSummary: cluster === undefined ? runbook : `${runbook} on ${cluster}`,

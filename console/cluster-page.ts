@@ -13,6 +13,7 @@ import { inspection } from '../dsl/policy/permit.ts'
 import { isInspection, systemOf } from '../dsl/systems.ts'
 import { own } from '../dsl/util/json.ts'
 import { consolePage } from '../views/pages/run-page.ts'
+import { isBeforeStart } from '../views/run/headline.ts'
 import { recentTable, scheduleTable } from './cluster-runs.ts'
 import { clusterStatuses, statusOf } from './cluster-status.ts'
 import { findingsHtml } from './findings.ts'
@@ -59,6 +60,7 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
   const checking = all.findLast(
     (run) =>
       isInspection(run.runbook) &&
+      !isBeforeStart(run) &&
       (run.cluster ? run.cluster === name : run.id.startsWith(`${inspect}-${name}-`)),
   )
   const isChecking = checking !== undefined
@@ -81,7 +83,11 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
     ),
     live(
       'open',
-      runLinks(open.filter((run) => !isInspection(run.runbook) && may('look', chatTargetOf(run)))),
+      runLinks(
+        open.filter(
+          (run) => (!isInspection(run.runbook) || isBeforeStart(run)) && may('look', chatTargetOf(run)),
+        ),
+      ),
     ),
     live(
       'readiness',
@@ -147,7 +153,7 @@ function statusLine(cluster: Cluster, state: StoredState, open: readonly RunSumm
   const changing =
     !diagnosis.healthy &&
     !accessOf(cluster).lacks?.process &&
-    open.find((one) => mayChange(cluster, one.runbook) && one.startedMs < atMs)
+    open.find((one) => mayChange(cluster, one.runbook) && one.startedMs < atMs && !isBeforeStart(one))
   return html`${label} <a href="${runPath(run)}">Checked ${ageHtml(atMs)}</a>. ${standing}
     ${changing && `${changing.runbook} was running, and may have stopped members on purpose.`}`
 }

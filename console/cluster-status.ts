@@ -1,3 +1,4 @@
+import { isBeforeStart } from '../views/run/headline.ts'
 import type { Label } from '../audit/report/words.ts'
 import type { RunSummary } from '../client/run.ts'
 import type { Cluster } from '../dsl/inventory/inventory.ts'
@@ -50,7 +51,7 @@ export function statusOf(
   if (verdict?.answer === 'doubt') return 'backupInDoubt'
   if (backup && backup.outcome !== 'done') return 'backupFailed'
   if (drill && drill.outcome !== 'done') return 'drillFailed'
-  if (open.some(({ runbook }) => mayChange(cluster, runbook))) return 'changing'
+  if (open.some((run) => mayChange(cluster, run.runbook) && !isBeforeStart(run))) return 'changing'
   if (check === undefined) return state.check ? 'outdated' : 'unchecked'
   if (check.diagnosis.findings.length > 0) return 'upkeep'
   const ageMs = nowMs - check.atMs

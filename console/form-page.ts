@@ -8,6 +8,7 @@ import { consolePage } from '../views/pages/run-page.ts'
 import { withCluster } from '../views/run/run.ts'
 import { fieldName, fieldOf, valueIn } from './fields.ts'
 import { hidden } from './markup.ts'
+import { startTimeFields } from './start-time.ts'
 import type { Visit } from './visit.ts'
 import { proseHtml } from '../audit/report/commonmark.ts'
 import { isRequired } from '../dsl/program/input-spec.ts'
@@ -113,6 +114,7 @@ export async function formPage(
               ${fieldsOf(others)}
             </details>`
           }
+          ${startTimeFields(fields)}
           <div class="actions">
             <button class="main">Plan</button> <span class="note">Planning does not change anything.</span>
           </div>

@@ -28,7 +28,7 @@ export function historySection(
   const [runbooks, clusters] = [systemOf(cluster).history, [cluster.name]]
   if (!runbooks || !may('plan', { runbook: runbooks.show, clusters })) return false
   const mayRestore = may('plan', { runbook: runbooks.restore, clusters })
-  const reading = open.find(({ runbook }) => runbook === runbooks.show)
+  const reading = open.find(({ runbook, phase }) => runbook === runbooks.show && phase !== 'scheduled')
   const button = ({ inputs, command }: KeyBurst) =>
     mayRestore &&
     command !== '' &&

@@ -18,7 +18,8 @@ import type { Plan } from '../workflows/contract/plan.ts'
 import { fieldName, valueIn } from './fields.ts'
 import { noSuchRunbook, formPage, formPath } from './form-page.ts'
 import { redirect } from './login.ts'
-import { linesHtml, live, reloading } from './markup.ts'
+import { hidden, linesHtml, live, reloading } from './markup.ts'
+import { startTimeIn, withStartTime } from './start-time.ts'
 import type { Visit } from './visit.ts'
 import { durationText } from '../dsl/util/duration.ts'
 import { quotedHtml } from '../audit/report/prose.ts'
@@ -39,8 +40,14 @@ export async function beginPlan(visit: Visit, runbook: string): Promise<SiteResp
   if (choice !== undefined) return formPage(visit, runbook, choice)
   const cluster = fields.text(fieldName('cluster'))
   require('plan', { runbook, clusters: cluster === undefined ? undefined : [cluster] })
-  const { workflowId } = await startPlan(connection, { runbook, inputs, by, cluster })
-  return redirect(consolePage('', 'plans', workflowId))
+  const { workflowId } = await startPlan(connection, {
+    runbook,
+    inputs,
+    by,
+    cluster,
+    at: startTimeIn(fields),
+  })
+  return redirect(withStartTime(consolePage('', 'plans', workflowId), fields))
 }
 
 /** Returns a plan by its ID, or undefined while the plan is still being created. */
@@ -77,22 +84,26 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
   )
   const list = (items: readonly string[]) =>
     listHtml(items.map((one) => html`<span class="exact">${quotedHtml(one)}</span>`))
-  const lender = lenderOf(plan)
+  const { fields } = visit
+  const at = startTimeIn(fields)
+  const lender = at === undefined ? lenderOf(plan) : undefined
+  const startNow = lockedBy ? 'Start when the lock is free' : 'Start'
   const start = html`<form class="card" method="post">
+    ${hidden({ at: fields.text('at'), zone: fields.text('zone') })}
     <div class="field">
       <label for="reason">Reason (optional)</label
       ><input id="reason" name="reason" maxlength="1000" autocomplete="off" />
     </div>
     <div class="actions">
       ${lender && html`<button class="main" name="under" value="${lender.run}">Start as a remedy under its lock</button>`}
-      <button class="${lender ? '' : 'main'}">${lockedBy ? 'Start when the lock is free' : 'Start'}</button>
+      <button class="${lender ? '' : 'main'}">${at === undefined ? startNow : `Schedule for ${at}`}</button>
     </div>
   </form>`
   return page(`Plan: ${withCluster(title, cluster)}`, [
     linesHtml(verdictLines(plan)),
     html`<p class="note">
       <code>${[runbook, ...inputTexts(plan)].join(' ')}</code>, planned at ${isoTime(madeMs)}.
-      <a href="${formPath(runbook, again)}">Change the inputs or plan again</a>
+      <a href="${withStartTime(formPath(runbook, again), fields)}">Change the inputs or plan again</a>
     </p>`,
     verdict.kind === 'ready' &&
       (visit.may('run', chatTargetOf(plan))
@@ -140,6 +151,7 @@ export async function startPlanned(visit: Visit, id: string): Promise<SiteRespon
     watch: true,
     wait: lockedBy !== undefined && under === undefined,
     under,
+    at: startTimeIn(fields),
     key: `console ${id}`,
     plan: readPlan(planText(plan), 'The plan').pin,
     cluster,

@@ -22,7 +22,7 @@ import { questionHtml } from './question.ts'
 import { latestOutputHtml } from './run-output.ts'
 import type { Visit } from './visit.ts'
 import { unconfirmedText } from '../views/run/unconfirmed.ts'
-import { listedState } from '../views/run/headline.ts'
+import { isBeforeStart, listedState } from '../views/run/headline.ts'
 import { type RunLayout, runLayout } from '../views/run/layout.ts'
 
 /** The last known state of each run. A worker is queried again only when the run's history has grown. */
@@ -72,7 +72,7 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
     part(
       'time',
       html`<p class="note">
-        Started by ${requester}; ${elapsed((run.endedMs ?? nowMs) - startedMs)}.
+        ${isBeforeStart(run) ? `Scheduled by ${requester}.` : `Started by ${requester}; ${elapsed((run.endedMs ?? nowMs) - startedMs)}.`}
         <code>${id}</code>${reach && html`<br />${reach}`}
       </p>`,
     ),
@@ -172,7 +172,7 @@ function controlsOf({ may }: Visit, run: RunSnapshot): Content {
   return html`<form method="post" class="actions">
     ${offered.map((name) => html`<button name="decision" value="${name}">${controls[name]}</button>`)}
     ${status.paused && !status.cancelRequested && html`<button class="danger" name="decision" value="cancel">Cancel without rollback</button>`}
-    ${status.queuedBehind && html`<button class="danger" name="decision" value="cancel">Cancel</button>`}
+    ${(status.queuedBehind ?? (status.view.phase === 'scheduled' && !status.paused)) && html`<button class="danger" name="decision" value="cancel">Cancel</button>`}
   </form>`
 }
 

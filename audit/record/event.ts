@@ -3,6 +3,7 @@ import type { DecisionName } from '../../dsl/policy/decision-names.ts'
 import type { RunTarget } from '../../dsl/policy/permit.ts'
 import type { Requirement, StandingStart } from '../../dsl/policy/rules.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
+import type { StartTime } from '../../dsl/program/start-time.ts'
 import type { Json } from '../../dsl/program/program.ts'
 
 /**
@@ -49,6 +50,7 @@ export interface EventData {
   readonly 'run.requested': RunAdmitted
   readonly 'run.admitted': RunAdmitted
   readonly 'run.reloaded': RunReloaded
+  readonly 'run.rechecked': Pick<RunReloaded, 'ask' | 'admission'> & { readonly changes: readonly string[] }
   readonly 'run.refused': Pick<RunBegan, 'runbook' | 'inputs' | 'by' | 'reason'>
   readonly 'run.ended': RunEnded
   readonly 'run.cancelAsked': Evidence
@@ -138,6 +140,7 @@ export interface RunBegan {
   readonly policy?: Json
   readonly recovers?: true
   readonly alerts?: readonly Alert[]
+  readonly scheduled?: StartTime
 }
 
 export interface RunAdmitted {

@@ -78,6 +78,8 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       recovers: '`true` if the runbook is allowed to recover a cluster',
       alerts:
         'for an incident, the alerts that triggered it: `name`, `instance`, `summary`, and `firedMs` and `receivedMs` in milliseconds since the Unix epoch',
+      scheduled:
+        'for a run with `--at`: its time as given (`text`), and in milliseconds since the Unix epoch (`atMs`)',
       cluster: 'the cluster whose lock the run holds',
       lock: 'what a run without a cluster locks: `name`, or `hosts` with their `clusters`',
       policy: 'the policy in effect when the run started, which determines who can make decisions',
@@ -112,6 +114,14 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       inventory: 'the inventory values that the new program reads',
       difference: 'the lines that were shown',
       admission: 'the new `target`, `requirements` and `digest`, as in `run.admitted`',
+    },
+  },
+  'run.rechecked': {
+    when: 'A run with `--at` was checked again at its time. It starts if nothing has changed.',
+    data: {
+      ask: 'the number of questions so far',
+      changes: 'what has changed, one sentence each; if there are any, earlier approvals no longer count',
+      admission: 'the current `target`, `requirements` and `digest`, as in `run.admitted`',
     },
   },
   'run.ended': {

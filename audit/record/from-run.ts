@@ -24,7 +24,17 @@ export interface RunStart {
   readonly whose: RunRef
   readonly loaded: Pick<
     LoadedRun,
-    'program' | 'inputs' | 'inventory' | 'hash' | 'by' | 'signer' | 'policy' | 'recovers' | 'lock' | 'alerts'
+    | 'program'
+    | 'inputs'
+    | 'inventory'
+    | 'hash'
+    | 'by'
+    | 'signer'
+    | 'policy'
+    | 'recovers'
+    | 'lock'
+    | 'alerts'
+    | 'scheduled'
   >
   /** Digest of the blob with `programBlob`. */
   readonly program: string
@@ -39,7 +49,7 @@ export function programBlob({ program }: Pick<LoadedRun, 'program'>): Uint8Array
 }
 
 export function runBegan({ whose, loaded, program, at, reason, via }: RunStart): NewEvent {
-  const { inputs, inventory, hash, by, signer, policy, alerts } = loaded
+  const { inputs, inventory, hash, by, signer, policy, alerts, scheduled } = loaded
   const { name: runbook, title } = loaded.program
   const cluster = clusterOf(loaded)
   const { digest: _digest, ...lock } = loaded.lock ?? {}
@@ -53,7 +63,7 @@ export function runBegan({ whose, loaded, program, at, reason, via }: RunStart):
       program,
       inputs,
       by,
-      ...defined({ inventory, signer, reason: reason || undefined, via, cluster, alerts }),
+      ...defined({ inventory, signer, reason: reason || undefined, via, cluster, alerts, scheduled }),
       ...(loaded.lock && { lock }),
       ...(policy !== undefined && { policy: toStoredJson(policy) }),
       ...(loaded.recovers && { recovers: true }),

@@ -68,6 +68,7 @@ export function reportBuilder(limits: Limits = everything) {
   const guards: GuardReport[] = []
   const checked: DecisionChecked[] = []
   const bypassed: Bypassed[] = []
+  const rechecks: NonNullable<Report['rechecks']>[number][] = []
   const reloads: NonNullable<Report['reloads']>[number][] = []
   const repeated: Repeated[] = []
   let facts: RunFacts | undefined
@@ -91,6 +92,9 @@ export function reportBuilder(limits: Limits = everything) {
         return
       case 'run.reloaded':
         reloads.push({ atMs, ...event.data })
+        return
+      case 'run.rechecked':
+        rechecks.push({ atMs, changes: event.data.changes })
         return
       case 'decision.checked':
         checked.push(event.data)
@@ -166,6 +170,7 @@ export function reportBuilder(limits: Limits = everything) {
         stepsLeftOut: all.length - steps.length,
         decisions,
         ...(reloads.length > 0 && { reloads }),
+        ...(rechecks.length > 0 && { rechecks }),
         guards,
         margin: cluster.margin(),
         cluster: change,

@@ -61,6 +61,12 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     { ask: 2, by: 'ada', hash: 'cd'.repeat(32), program: '', inputs: {}, difference: [] },
     'ada (unverified) reloaded the runbook, and the run goes on with program cdcdcdcdcdcd',
   ],
+  ['run.rechecked', { ask: 1, changes: [] }, 'nothing has changed, so the scheduled run starts'],
+  [
+    'run.rechecked',
+    { ask: 1, changes: ['It is late.'] },
+    'the scheduled run must be approved again: It is late.',
+  ],
   ['run.planned', { plan: 'ab'.repeat(32), fingerprint: {} }, 'the run is executing plan abababababab'],
   ['run.measured', { availability: {} }, `the cluster's availability was measured`],
   ['recovery.decided', { decision: {} }, 'the source and the loss of the recovery were determined'],

@@ -1,4 +1,5 @@
 import { harmText } from '../../dsl/program/harm.ts'
+import { startTimeText } from '../../dsl/program/start-time.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { decisionText } from '../../dsl/policy/decision-names.ts'
@@ -26,8 +27,9 @@ function sentence(event: AuditEvent): string {
   const entry = texts(recordOf(event.data)['entry'])
   switch (event.name) {
     case 'run.began': {
-      const { runbook, lock, cluster = lock && lockLabel(lock), reason } = event.data
-      return `${identityText(event.data)} started ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}${after(reason)}`
+      const { runbook, lock, cluster = lock && lockLabel(lock), reason, scheduled } = event.data
+      const [verb, when] = scheduled ? ['scheduled', ` for ${startTimeText(scheduled)}`] : ['started', '']
+      return `${identityText(event.data)} ${verb} ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}${when}${after(reason)}`
     }
     case 'run.refused': {
       const { by, runbook, reason } = event.data
@@ -35,6 +37,10 @@ function sentence(event: AuditEvent): string {
     }
     case 'run.reloaded':
       return `${identityText(event.data)} reloaded the runbook, and the run goes on with program ${event.data.hash.slice(0, 12)}`
+    case 'run.rechecked':
+      return event.data.changes.length === 0
+        ? 'nothing has changed, so the scheduled run starts'
+        : `the scheduled run must be approved again: ${event.data.changes.join(' ')}`
     case 'run.requested':
       return 'the start request is not signed, so the run is waiting for confirmation'
     case 'run.admitted': {

@@ -34,6 +34,8 @@ export interface Report {
   readonly decisions: readonly DecisionReport[]
   /** The corrected runbooks that the run went on with. `answer` has the first program. */
   readonly reloads?: readonly (EventData['run.reloaded'] & { readonly atMs: number })[]
+  /** The checks of a scheduled run at its time. */
+  readonly rechecks?: readonly (Pick<EventData['run.rechecked'], 'changes'> & { readonly atMs: number })[]
   readonly guards: readonly GuardReport[]
   readonly margin: readonly MarginPoint[]
   readonly cluster?: ClusterChange | undefined

@@ -42,7 +42,7 @@ export function summaryBlocks(report: Report): Blocks {
     report.recovery && paragraph([ownText(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
     paragraph(
       [
-        phrase`${answer.assurance === 'unknown' ? ownText('An unknown user') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
+        phrase`${answer.assurance === 'unknown' ? ownText('An unknown user') : identityText({ ...answer, by: by ?? '' })} ${ownText(answer.scheduled ? 'scheduled' : 'started')} “${title ?? runbook ?? workflow}”`,
         cluster && phrase` on ${cluster}`,
         answer.lock && phrase` on ${lockLabel(answer.lock)}`,
         phrase` at ${time(startedMs)}. `,
@@ -57,6 +57,7 @@ export function summaryBlocks(report: Report): Blocks {
     terms(
       ['Outcome', label(outcomeLabel(outcome))],
       ['Reason given', reason ?? ownText('none')],
+      ['Scheduled for', scheduleText(report)],
       ['Admission', admissionText(answer)],
       ...factsOf(report),
       ['Availability', availability && items(availabilityLines(availability))],
@@ -80,6 +81,15 @@ function approvedBy({ decisions }: Report): Text {
 function emergencyBox(one: AnswerOfPerson): Block | undefined {
   const text = phrase`Emergency access: ${identityText(one)} approved alone at ${time(one.atMs)}. Reason: ${one.comment}`
   return one.emergency ? box('bad', paragraph(text)) : undefined
+}
+
+function scheduleText({ answer: { scheduled }, rechecks = [] }: Report): Text {
+  const checks = rechecks.map(({ atMs, changes }) =>
+    changes.length === 0
+      ? phrase`checked again and started at ${time(atMs)}`
+      : phrase`asked again at ${time(atMs)}: ${changes.join(' ')}`,
+  )
+  return scheduled && items([phrase`${time(scheduled.atMs)}, given as “${scheduled.text}”`, ...checks])
 }
 
 function admissionText({ admission }: Report['answer']): Text {

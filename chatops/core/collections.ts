@@ -31,6 +31,8 @@ export interface RunRequest {
   readonly runbook: string
   readonly inputs: Readonly<Record<string, string>>
   readonly reason?: string
+  /** The start time, as typed. */
+  readonly at?: string
   /** The operator, and the account that they used. */
   readonly by: string
   readonly account: string

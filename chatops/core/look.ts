@@ -1,5 +1,5 @@
 import { identityText } from '../../dsl/policy/person.ts'
-import { listRuns, type RunSummary } from '../../client/run.ts'
+import { listRecentAndOpen, type RunSummary } from '../../client/run.ts'
 import { chatTargetOf } from '../../dsl/policy/chat-policy.ts'
 import { elapsed, momentText } from '../../dsl/util/duration.ts'
 import { suggest } from '../../dsl/util/near.ts'
@@ -16,7 +16,7 @@ import { runMessage } from '../message/run-message.ts'
 import { code, item, type Line, linesOf, strong, text, title } from '../../views/run/lines.ts'
 import { detailsMessage } from '../message/question-message.ts'
 import { own } from '../../dsl/util/json.ts'
-import { listedState } from '../../views/run/headline.ts'
+import { isBeforeStart, listedState } from '../../views/run/headline.ts'
 import { systemOf } from '../../dsl/systems.ts'
 import { isRequired } from '../../dsl/program/input-spec.ts'
 
@@ -27,21 +27,26 @@ export async function showRuns(caller: Caller, cluster: string | undefined): Pro
   const clusters = cluster === undefined ? undefined : [cluster]
   if (!(await checkAllowed(caller, 'look', { clusters }))) return
   const whyNot = await readPermissions(caller)
-  const found = (await listRuns(caller.connection, { limit: 200 })).filter(
+  const found = (await listRecentAndOpen(caller.connection)).filter(
     (run) =>
       (cluster === undefined || run.cluster === cluster) &&
       whyNot(caller.operator, 'look', chatTargetOf(run)) === undefined,
   )
   const of = cluster === undefined ? '' : ` on ${cluster}`
-  const lines = [title(`Runs${of}`), ...found.slice(0, MOST_RUNS).map(runLine)]
+  const shown = [
+    ...found.slice(0, MOST_RUNS),
+    ...found.slice(MOST_RUNS).filter(isBeforeStart).slice(0, MOST_RUNS),
+  ]
+  const lines = [title(`Runs${of}`), ...shown.map(runLine)]
   await reply(caller, found.length === 0 ? `There are no runs${of}.` : { lines })
 }
 
 function runLine(run: RunSummary): Line {
   const { id, startedMs, endedMs = Date.now(), by } = run
   const status = listedState(run)
+  const time = isBeforeStart(run) ? '' : `, ${elapsed(endedMs - startedMs)}, ${momentText(startedMs)}`
   const who = by === undefined ? '' : `, by ${identityText({ ...run, by })}`
-  return item(code(id), ` ${status}, ${elapsed(endedMs - startedMs)}, ${momentText(startedMs)}${who}`)
+  return item(code(id), ` ${status}${time}${who}`)
 }
 
 /** Shows a run's status and follows the run in this thread. */

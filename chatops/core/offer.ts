@@ -23,18 +23,18 @@ export async function offerPlan(
   cluster: string | undefined,
 ): Promise<void> {
   const { offers, messenger, connection, answerWithinMs, event } = caller
-  const { runbook, inputs, by, place } = request
+  const { runbook, inputs, by, place, at } = request
   const key = `${event.id}/plan`
   const id = await messenger.post(key, place, plainMessage(`⏳ Planning ${runbook} …`))
   const before = offers.get(key)
   if (before !== undefined)
     return before.answered === undefined ? messenger.edit(place, id, before.shown) : undefined
   try {
-    const plan = await planRun(connection, { runbook, inputs, by, cluster })
-    const under = lenderOf(plan)?.run
-    const isFree = plan.lockedBy === undefined || under !== undefined
+    const plan = await planRun(connection, { runbook, inputs, by, cluster, at })
+    const under = at === undefined ? lenderOf(plan)?.run : undefined
+    const isFree = plan.lockedBy === undefined || at !== undefined || under !== undefined
     const offered = request.kind === 'run' && plan.verdict.kind === 'ready' && isFree
-    const shown = planMessage(plan, offered ? by : undefined)
+    const shown = planMessage(plan, offered ? by : undefined, at)
     if (offered) {
       const { pin } = readPlan(planText(plan), 'The plan')
       const { given, hash } = plan
@@ -91,7 +91,9 @@ export async function answerOffer(caller: Caller, yes: boolean, message?: string
   if (lender && !(await checkAllowed(caller, 'decide', chatTargetOf(lender)))) return
   offers.put(key, { ...offer, answered }, untilMs)
   const place = { room: request.place.room, thread: request.place.thread ?? posted.id }
-  const starting = plainMessage(`⏳ Starting ${request.runbook} …`)
+  const starting = plainMessage(
+    `⏳ ${request.at === undefined ? 'Starting' : 'Scheduling'} ${request.runbook} …`,
+  )
   const status = await messenger.post(`${key}/status`, place, starting)
   await startAndFollow(caller, { request: { ...request, place }, key, status, offer })
   // Not awaited, so that it does not delay the user's next command.
@@ -138,7 +140,7 @@ interface Start {
 
 export async function startAndFollow(caller: Caller, { request, key, status, offer }: Start): Promise<void> {
   const { connection, follower, platform } = caller
-  const { runbook, by, reason, place, account } = request
+  const { runbook, by, reason, place, account, at } = request
   const inputs = offer?.given ?? request.inputs
   const { cluster } = inputs
   const start = startRun(withIdentity(connection, account), {
@@ -149,12 +151,13 @@ export async function startAndFollow(caller: Caller, { request, key, status, off
     key: `${platform.name} ${key}`,
     ...(typeof cluster === 'string' ? { cluster } : {}),
     reason,
+    at,
     ...(offer !== undefined && { hash: offer.hash, plan: offer.plan, under: offer.under }),
   })
   await follower.followStarted(start, {
     status,
     place: { room: place.room, thread: place.thread ?? status },
     account: account.slice(platform.name.length + 1),
-    ...(offer === undefined && { looks: true }),
+    ...(offer === undefined && at === undefined && { looks: true }),
   })
 }

@@ -23,6 +23,21 @@ test.each<[string, ChatCommand]>([
     'run etcd-backup on demo because the disk of h2 is dying',
     { kind: 'run', runbook: 'etcd-backup', inputs: { cluster: 'demo' }, reason: 'the disk of h2 is dying' },
   ],
+  [
+    'run x on demo at 2027-03-01 02:00 Europe/Berlin at=home because it is quiet at night',
+    {
+      kind: 'run',
+      runbook: 'x',
+      inputs: { cluster: 'demo', at: 'home' },
+      at: '2027-03-01 02:00 Europe/Berlin',
+      reason: 'it is quiet at night',
+    },
+  ],
+  [
+    'run x --at 2027-03-01T02:00Z on at',
+    { kind: 'run', runbook: 'x', inputs: { cluster: 'at' }, at: '2027-03-01T02:00Z' },
+  ],
+  ['run x on at', { kind: 'run', runbook: 'x', inputs: { cluster: 'at' } }],
   ['run etcd-backup cluster=', { kind: 'run', runbook: 'etcd-backup', inputs: { cluster: '' } }],
   ['status', { kind: 'status' }],
   ['status of', { kind: 'status', cluster: 'of' }],

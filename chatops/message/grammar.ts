@@ -9,6 +9,8 @@ export type ChatCommand =
       readonly runbook: string
       readonly inputs: Inputs
       readonly reason?: string
+      /** The start time, as typed. */
+      readonly at?: string
     }
   /** The cluster can be omitted if the user can view only one. */
   | { readonly kind: 'status' | 'runs'; readonly cluster?: string | undefined }
@@ -46,8 +48,8 @@ export interface Usage {
 
 export const usages: Readonly<Record<string, Usage>> = {
   run: {
-    usage: 'run RUNBOOK [on CLUSTER] [NAME=VALUE …] [because WHY]',
-    does: 'start a runbook; if it makes changes, you confirm a plan first',
+    usage: 'run RUNBOOK [on CLUSTER] [NAME=VALUE …] [at TIME] [because WHY]',
+    does: 'start a runbook, now or at TIME; if it makes changes, you confirm a plan first',
   },
   plan: {
     usage: 'plan RUNBOOK [on CLUSTER] [NAME=VALUE …]',
@@ -186,9 +188,34 @@ function parseRequest(kind: 'run' | 'plan', words: readonly Word[]): Reading {
   if (runbook === undefined || runbook.text.includes('='))
     return `Missing runbook name. Usage: ${usageOf(kind)}.`
   const [given, reason] = splitReason(rest)
-  const inputs = inputsOf(kind, given)
+  const [others, at] = splitTime(given)
+  if (at === '') return 'Missing time. Write it like: at 2027-03-01 02:00 Europe/Berlin.'
+  const inputs = inputsOf(kind, others)
   if (typeof inputs === 'string') return inputs
-  return { kind, runbook: runbook.text, inputs, ...(reason === '' ? {} : { reason }) }
+  return {
+    kind,
+    runbook: runbook.text,
+    inputs,
+    ...(reason === '' ? {} : { reason }),
+    ...(at !== undefined && { at }),
+  }
+}
+
+const clusterWords = ['on', '--cluster', '-c']
+
+/** The time can have several words, and ends at the next argument. */
+function splitTime(words: readonly Word[]): readonly [others: readonly Word[], at?: string] {
+  const isAmong = (names: readonly string[], word?: Word) =>
+    word !== undefined && !word.quoted && names.includes(word.text.toLowerCase())
+  const from = words.findIndex(
+    (word, at) => isAmong(['at', '--at'], word) && !isAmong(clusterWords, words[at - 1]),
+  )
+  if (from === -1) return [words]
+  const next = words.findIndex(
+    (word, at) => at > from && (word.text.includes('=') || isAmong([...clusterWords, '--input', '-i'], word)),
+  )
+  const to = next === -1 ? words.length : next
+  return [words.toSpliced(from, to - from), joined(words.slice(from + 1, to))]
 }
 
 function splitReason(words: readonly Word[]): readonly [before: readonly Word[], reason: string] {
@@ -226,7 +253,7 @@ function inputsOf(kind: 'run' | 'plan', words: readonly Word[]): Inputs | string
   for (let at = 0; at < words.length; at++) {
     const { text = '', quoted = false } = words[at] ?? {}
     if (!quoted && ['--input', '-i'].includes(text)) continue
-    const isCluster = !quoted && ['on', '--cluster', '-c'].includes(text.toLowerCase())
+    const isCluster = !quoted && clusterWords.includes(text.toLowerCase())
     const pair = isCluster ? ['cluster', words[++at]?.text ?? ''] : pairOf(text)
     if (pair === undefined) return `Unexpected argument "${shortened(text, 60)}". Usage: ${usageOf(kind)}.`
     const [name = '', value = ''] = pair

@@ -6,8 +6,9 @@ import { planCommand, planSummary, verdictLines } from '../../views/run/plan.ts'
 import { withCluster, reachText } from '../../views/run/run.ts'
 
 /** Renders the changes that a run would make. If `requester` is given, asks that user to confirm. */
-export function planMessage(plan: Plan, requester?: string): Message {
+export function planMessage(plan: Plan, requester?: string, at?: string): Message {
   const { runbook, given, cluster, lockedBy, verdict } = plan
+  const how = at === undefined ? lockedBy && ` under the lock of ${lockedBy.run}` : ` at ${at}`
   return {
     lines: linesOf(
       title(`📋 ${withCluster(plan.title, cluster ?? (plan.lock && lockLabel(plan.lock)))}`),
@@ -19,14 +20,16 @@ export function planMessage(plan: Plan, requester?: string): Message {
         ...(requester === undefined ? [text('Nothing was started.')] : []),
       ],
       // The answer replaces this last line.
-      requester !== undefined &&
-        text(
-          `Run this plan${lockedBy ? ` under the lock of ${lockedBy.run}` : ''}? Only ${requester} can answer.`,
-        ),
+      requester !== undefined && text(`Run this plan${how ?? ''}? Only ${requester} can answer.`),
     ),
-    ...(requester !== undefined && { choices: yesOrNo }),
+    ...(requester !== undefined && { choices: at === undefined ? yesOrNo : laterOrNo }),
   }
 }
+
+const laterOrNo: readonly Choice[] = [
+  { word: 'yes', label: 'Yes, schedule it' },
+  { word: 'no', label: 'No' },
+]
 
 const yesOrNo: readonly Choice[] = [
   { word: 'yes', label: 'Yes, run it' },

@@ -22,7 +22,7 @@ import {
 import { stateWords, shareOf, stepAppearances, stepNotes } from '../../views/run/run.ts'
 import { resultLines, adviceFirst } from '../../views/run/outputs.ts'
 import { countOf } from '../../dsl/util/text.ts'
-import { downLines } from '../../views/run/headline.ts'
+import { downLines, isBeforeStart } from '../../views/run/headline.ts'
 import { type RunLayout, runLayout, titleOf } from '../../views/run/layout.ts'
 import { isInspection } from '../../dsl/systems.ts'
 
@@ -32,7 +32,7 @@ export function runMessage(run: RunSnapshot): Message {
   const { headline, state, requester, steps, ...layout } = runLayout(run)
   const time =
     endedMs === undefined
-      ? `started at ${clock(run.status?.startedMs ?? startedMs)}`
+      ? `${isBeforeStart(run) ? 'submitted' : 'started'} at ${clock(run.status?.startedMs ?? startedMs)}`
       : elapsed(endedMs - startedMs)
   return {
     lines: linesOf(

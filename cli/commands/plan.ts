@@ -22,6 +22,10 @@ cluster's lock.
     ...inputFlags,
     ...snapshotFlag,
     ...likeFlag,
+    at: {
+      value: 'TIME',
+      help: 'judge maintenance windows and freezes at this time, as for `quorate run --at`',
+    },
     out: { short: 'o', value: 'FILE', help: 'write the plan to this file, for `quorate run --plan FILE`' },
   },
   positionals: { min: 0, max: 1 },
@@ -33,7 +37,13 @@ cluster's lock.
     return withConnection(invocation, async (connection, stack) => {
       const { planRun } = await import('../../client/plan-run.ts')
       const { rejectOnAbort } = await import('../stack/interruptible.ts')
-      const planning = planRun(connection, { runbook, inputs, cluster, by: currentUser(environment) })
+      const planning = planRun(connection, {
+        runbook,
+        inputs,
+        cluster,
+        by: currentUser(environment),
+        at: flags.text('at'),
+      })
       const plan = await (stack ? rejectOnAbort(planning, stack.signal) : planning)
       const out = flags.text('out')
       const { planText } = await import('../../client/plan-file.ts')

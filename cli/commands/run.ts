@@ -1,6 +1,6 @@
 import type { TemporalConnection } from '../../client/connection.ts'
 import type { StartRequest } from '../../client/start-run.ts'
-import { overridable, whyNotOverride } from '../../dsl/policy/guards.ts'
+import { type GuardName, overridable, whyNotOverride } from '../../dsl/policy/guards.ts'
 import { type Command, type Flags, type Invocation, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
@@ -18,6 +18,9 @@ before making any changes. Ctrl-C exits the command, but the run continues.
 
 With --like, repeats the inputs of an earlier run. One that approved or confirmed something must be given again.
 
+With --at, the run is planned and approved now, and the command exits once it is scheduled. It holds no lock until its
+time, which can be up to 30 days ahead. It then checks everything again, and asks again if something has changed.
+
 With --local, no installation is needed: the command starts a Temporal server and a worker on this machine, and stops them
 on exit. If the command is interrupted or killed, the run is suspended; repeat the command to resume it. See
 docs/how-to/everything-down.md.
@@ -27,6 +30,10 @@ ${keysHelp}`,
     ...inputFlags,
     ...snapshotFlag,
     ...likeFlag,
+    at: {
+      value: 'TIME',
+      help: 'approve the run now and start it at this time, such as 2027-03-01T02:00Z or "2027-03-01 02:00 Europe/Berlin"',
+    },
     wait: { help: 'wait for the lock if another run holds it' },
     under: { value: 'RUN', help: 'repair the cluster under the lock of this waiting run' },
     ...startFlags,
@@ -40,6 +47,9 @@ ${keysHelp}`,
       multiple: true,
       help: `allow this guard to be overridden (${overridable.join(', ')}); requires --reason and an approval for each override`,
     },
+    emergency: {
+      help: 'allow the run outside maintenance windows and during a freeze; short for --override window',
+    },
   },
   positionals: { min: 0, max: 1 },
   async run(invocation) {
@@ -48,9 +58,8 @@ ${keysHelp}`,
     const cluster = typeof given['cluster'] === 'string' ? given['cluster'] : undefined
     const reason = flags.text('reason')
     const probe = probeAsked(flags)
-    const override = flags.texts('override').flatMap((names) => names.split(','))
-    const whyNot = whyNotOverride(override, reason ?? '')
-    if (whyNot !== undefined) throw new UsageError(`--override: ${whyNot} Nothing was started.`)
+    const override = overridesAsked(flags)
+    const at = await timeAsked(invocation)
     const request: StartRequest = {
       runbook,
       inputs: given,
@@ -61,6 +70,7 @@ ${keysHelp}`,
       ...(!flags.on('detach') && (terminal.live || flags.on('json')) && { watch: true }),
       probe,
       override,
+      at,
       cluster,
       reason,
     }
@@ -70,7 +80,7 @@ ${keysHelp}`,
         terminal.err(`Resuming ${stack.same}, which was started by the same command.`)
       stack?.signal.throwIfAborted()
       const id = stack?.same ?? (await start(connection, request, invocation))
-      return afterStart(connection, id, invocation)
+      return afterStart(connection, id, invocation, at !== undefined)
     })
   },
 }
@@ -85,6 +95,32 @@ async function start(
   const request = { ...asked, under }
   if (local) return (await import('../stack/local-runs.ts')).startNoted(connection, local, request)
   return (await import('../../client/start-run.ts')).startRun(connection, request)
+}
+
+function overridesAsked(flags: Flags): readonly string[] {
+  const named = flags.texts('override').flatMap((names) => names.split(','))
+  const reason = flags.text('reason') ?? ''
+  if (flags.on('emergency') && reason.trim() === '')
+    throw new UsageError(
+      '--emergency requires --reason TEXT, which is shown to the approver. Nothing was started.',
+    )
+  const whyNot = whyNotOverride(named, reason)
+  if (whyNot !== undefined) throw new UsageError(`--override: ${whyNot} Nothing was started.`)
+  return flags.on('emergency') ? [...new Set([...named, 'window' satisfies GuardName])] : named
+}
+
+async function timeAsked({ flags, local }: Invocation): Promise<string | undefined> {
+  const at = flags.text('at')
+  if (at === undefined) return undefined
+  if (flags.on('under'))
+    throw new UsageError('A remedy cannot start later. Remove --at or --under. Nothing was started.')
+  if (local)
+    throw new UsageError(
+      'With --local, no worker is left to start the run later. Remove --at, or use `quorate up` or `quorate install`. Nothing was started.',
+    )
+  const { requireStartTime } = await import('../../client/start-run.ts')
+  requireStartTime(at)
+  return at
 }
 
 function probeAsked(flags: Flags): boolean | undefined {

@@ -21,8 +21,9 @@ export const runs: Command = {
       const { listRuns } = await import('../../client/run.ts')
       const found = await listRuns(connection, { limit, ...(flags.on('open') ? { open: true } : {}) })
       printList(invocation, {
-        json: found.map(({ startedMs, endedMs, ...rest }) => ({
+        json: found.map(({ startedMs, endedMs, scheduledMs, ...rest }) => ({
           ...rest,
+          scheduled: scheduledMs === undefined ? undefined : iso(scheduledMs),
           started: iso(startedMs),
           ended: endedMs === undefined ? undefined : iso(endedMs),
         })),
@@ -31,7 +32,7 @@ export const runs: Command = {
           id,
           listedState(state),
           momentText(startedMs),
-          elapsed((endedMs ?? Date.now()) - startedMs),
+          state.phase === 'scheduled' ? '' : elapsed((endedMs ?? Date.now()) - startedMs),
           identityText({ by, signer }),
         ]),
         none: flags.on('open')

@@ -19,6 +19,8 @@ export interface FollowOptions {
   readonly output?: RecentOutput
   /** Also returns when the run is waiting for a decision. */
   readonly untilWaiting: boolean
+  /** Also returns when the run is waiting for its time. */
+  readonly untilScheduled?: boolean
   readonly signal: AbortSignal
 }
 
@@ -40,6 +42,7 @@ export async function follow(
       if (last?.open === false) await show?.catchUp?.(last)
       show?.see(last, sight.kind === 'unreachable' ? sight.sinceMs : undefined)
       if (options.untilWaiting && last !== undefined && waitsForPerson(last)) break
+      if (options.untilScheduled && last?.status?.view.phase === 'scheduled') break
     }
   } finally {
     show?.end?.()

@@ -116,6 +116,7 @@ function situationOf(run: RunSnapshot, { unreachableSinceMs }: ViewOptions): str
   if (lacksWorker(run)) return 'no worker'
   if (waiting !== undefined) return `waiting ${waiting.sinceMs}`
   if (run.status?.paused !== undefined) return `paused ${run.status.paused.sinceMs}`
+  if (run.phase === 'scheduled') return 'scheduled'
   if (run.status?.queuedBehind !== undefined) return `queued ${run.status.queuedBehind.run}`
   const working = run.status?.view.steps.findLast(({ status }) => status === 'running')
   if (run.progress.some(({ auditOutage }) => auditOutage !== undefined)) return `outage ${working?.step}`

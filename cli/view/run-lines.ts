@@ -16,6 +16,7 @@ export function jsonLineWriter(): (run: RunSnapshot, now: number) => object | un
     const parts: Readonly<Record<string, unknown>> = {
       down: run.down,
       waiting: run.status?.view.waiting,
+      scheduled: run.scheduledMs === undefined ? undefined : new Date(run.scheduledMs).toISOString(),
       paused: run.status?.paused,
       queuedBehind: run.status?.queuedBehind,
       cancelRequested: run.status?.cancelRequested === true ? true : undefined,

@@ -76,6 +76,8 @@ export interface SignedStart {
   readonly by: string
   readonly override?: readonly string[] | undefined
   readonly schedule?: SignedSchedule | undefined
+  /** The start time, as the requester wrote it. */
+  readonly at?: string | undefined
 }
 
 export const scheduleRequester = ({ name, by }: SignedSchedule): string => `schedule ${name}, made by ${by}`
@@ -86,10 +88,15 @@ export const schedulePrefix = 'quorate/'
 export const isSchedule = (requester: string): boolean => requester.startsWith('schedule ')
 
 export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): SignedStatement {
-  const { id, kind, runbook, by, override = [], schedule } = start
+  const { id, kind, runbook, by, override = [], schedule, at } = start
   const { [runOptionsKey]: _options, ...inputs } = mapIn(start.inputs)
   const signed = { id, kind, runbook, inputs, by, override: [...new Set(override)].toSorted(), schedule }
-  return { format: 'quorate-start/1', ...{ namespace, taskQueue }, ...signed }
+  return {
+    format: 'quorate-start/1',
+    ...{ namespace, taskQueue },
+    ...signed,
+    ...(at !== undefined && { at }),
+  }
 }
 
 /** The requester of the snapshots that a continuous backup takes. */

@@ -181,6 +181,25 @@ steps:
     rmSync(directory, { recursive: true })
   })
 
+  campaignTest('a form schedules a run, which the page of its cluster lists', async () => {
+    const day = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10)
+    const page = await logIn('ada', '/runbooks/etcd-rolling-restart')
+    await page.getByText('Start later').click()
+    await page.getByLabel('Start time').fill(`${day}T12:00`)
+    await page.getByLabel('Time zone').fill('Asia/Tokyo')
+    await expectUsable(page, 'later-form')
+    await button(page, 'Plan').click()
+    await button(page, `Schedule for ${day} 12:00 Asia/Tokyo`).click()
+    await page.getByText(`Scheduled for ${day}T03:00:00Z`).waitFor()
+    await expectUsable(page, 'later-run')
+    await page.goto(`${url}/clusters/demo`)
+    await page.getByText(`scheduled for ${day} 03:00Z`).first().waitFor()
+    await expectUsable(page, 'later-cluster')
+    await page.getByRole('link', { name: 'etcd-rolling-restart (demo)' }).click()
+    await button(page, 'Cancel').click()
+    await page.getByText('before it started').waitFor()
+  })
+
   test('a form leads to a plan and a run, without script and by keyboard, and values stay as they are', async () => {
     const page = await logIn('ada', '/runbooks/asks', { ...phone, javaScriptEnabled: false })
     await page.getByLabel('member').selectOption({ label: 'etcd-2 (on h2)' })

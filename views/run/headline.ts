@@ -1,8 +1,9 @@
 import type { DownMember } from '../../dsl/inventory/down-members.ts'
-import { durationText } from '../../dsl/util/duration.ts'
+import { durationText, momentText } from '../../dsl/util/duration.ts'
 import { listed } from '../../dsl/util/near.ts'
 import { auditWaitMs } from '../../dsl/util/outage.ts'
 import { isoTime } from '../../dsl/util/text.ts'
+import type { RunPhase } from '../../workflows/contract/ports.ts'
 import { type Line, linesOf, strong, toned } from './lines.ts'
 import { stateWords } from './run.ts'
 
@@ -50,5 +51,21 @@ export function headlineLines({ down, progress }: Headline): readonly Line[] {
 }
 
 /** Returns a run's state for a list: `etcd-1 is down; awaiting a decision`. */
-export const listedState = (run: Parameters<typeof stateWords>[0] & Pick<Headline, 'down'>): string =>
-  [...groupsOf(run.down ?? []).map(({ claim }) => claim), stateWords(run)].filter(Boolean).join('; ')
+export function listedState(
+  run: Parameters<typeof stateWords>[0] & Pick<Headline, 'down'> & Scheduled,
+): string {
+  const { phase, scheduledMs } = run
+  const time = scheduledMs !== undefined && isBeforeStart(run) && `scheduled for ${momentText(scheduledMs)}`
+  const state = time && phase === 'scheduled' ? '' : stateWords(run)
+  return [...groupsOf(run.down ?? []).map(({ claim }) => claim), state, time].filter(Boolean).join('; ')
+}
+
+interface Scheduled {
+  readonly open?: boolean
+  readonly phase?: RunPhase
+  readonly scheduledMs?: number
+}
+
+/** True for a run whose time is still to come. Without search attributes, a list does not have the phase. */
+export const isBeforeStart = ({ open, phase, scheduledMs = 0 }: Scheduled): boolean =>
+  open === true && (phase === 'scheduled' || scheduledMs > Date.now())

@@ -1,11 +1,13 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
+import { startTimeText } from '../../dsl/program/start-time.ts'
+import { listed } from '../../dsl/util/near.ts'
 import { bytesText, elapsed } from '../../dsl/util/duration.ts'
 import { afterColon, isoTime } from '../../dsl/util/text.ts'
 import type { RunPhase, StepStatus, StepView } from '../../workflows/contract/ports.ts'
 import type { Reach } from '../../workflows/contract/plan.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
-import { type Line, linesOf, type Tone, toned } from './lines.ts'
+import { type Line, linesOf, text, type Tone, toned } from './lines.ts'
 import { type MemberStatus, unknownLag } from '../../dsl/inventory/member-status.ts'
 
 /** The labels, icons and messages that describe a run, shared by all media. */
@@ -88,7 +90,9 @@ export function shareOf(progress: Progress) {
   return { percent, amounts: `${amountOf(progress, done)} of ${amountOf(progress, total)}` }
 }
 
-type Situation = Partial<Pick<RunStatus, 'paused' | 'queuedBehind' | 'cancelRequested' | 'untold'>> & {
+type Situation = Partial<
+  Pick<RunStatus, 'paused' | 'queuedBehind' | 'cancelRequested' | 'untold' | 'scheduled' | 'laterQuestions'>
+> & {
   readonly view: Partial<Pick<RunStatus['view'], 'overrides' | 'warnings' | 'phase'>>
 }
 
@@ -96,7 +100,7 @@ const mostOverrides = 10
 
 /** Describes overridden guards, failed notifications, and why an active run is not progressing. */
 export function situationLines(
-  { view, paused, queuedBehind, cancelRequested, untold }: Situation,
+  { view, paused, queuedBehind, cancelRequested, untold, scheduled, laterQuestions }: Situation,
   isOpen: boolean,
 ): readonly Line[] {
   return linesOf(
@@ -112,6 +116,15 @@ export function situationLines(
     view.phase === 'done' && view.warnings?.map((warning) => toned('bad', `Warning: ${warning}`)),
     untold?.map(({ channel, reason }) => toned('warn', `Warning: ${channel} was not notified: ${reason}`)),
     isOpen &&
+      view.phase === 'scheduled' &&
+      scheduled &&
+      linesOf(
+        text(
+          `Scheduled for ${startTimeText(scheduled)}. It holds no lock until then, and asks again if something has changed.`,
+        ),
+        laterQuestions && toned('warn', laterQuestionsText(laterQuestions)),
+      ),
+    isOpen &&
       paused &&
       toned(
         'warn',
@@ -126,6 +139,12 @@ export function situationLines(
     isOpen && cancelRequested === true && toned('warn', 'Cancelled: the run will stop before its next step.'),
   )
 }
+
+export const laterQuestionsText = (summaries: readonly string[]): string =>
+  `Once started, it may still ask about ${listed(
+    summaries.map((one) => `“${one}”`),
+    5,
+  )}.`
 
 /** `Inventory /etc/quorate/inventory.yaml: h1 at 10.0.0.1, h2 at 10.0.0.2` */
 export function reachText({ inventory, hosts, more }: Reach): string {

@@ -14,6 +14,7 @@ import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { isJsonMap, type Json } from '../../dsl/util/json.ts'
 import type { LoadedRun, LoadRequest } from '../../workflows/contract/run-api.ts'
 import { admitsRuns, type Authority, isOpenInLab, ownersInForce, requirePermission } from './authority.ts'
+import { startTimeOf } from './start-later.ts'
 import type { Starter } from './identify.ts'
 
 interface Admitting {
@@ -51,6 +52,7 @@ export async function admit(parts: Admitting, candidate: Applicant): Promise<Adm
     ...(admitsRuns(parts.authority, policy) && { target }),
     ...(needsOwner && { needsOwner }),
     ...(isFence && { isFence }),
+    ...startTimeOf(candidate.starter, loaded.program),
   }
   const admission = admitsRuns(parts.authority, policy)
     ? await admitStart(parts, candidate, checked)
@@ -166,6 +168,7 @@ export function whyNotPermitted(
 
 /**
  * Admits a child run. A fleet starts its runbook once per cluster. An incident creates plans and starts approved runs.
+ * A scheduled run plans itself.
  */
 async function inherited({ authority, catalogue }: Admitting, candidate: Applicant): Promise<Origin> {
   const { ledger } = authority
@@ -175,6 +178,11 @@ async function inherited({ authority, catalogue }: Admitting, candidate: Applica
   const refusal = new InputError(`The ${admitted?.kind} that started this run is not authorized to start it.`)
   if (!admitted || starter.overrides.length > 0) throw refusal
   const { by, signer, roles, standing, creator, claimedBy, rule, unsigned } = admitted
+  if (admitted.kind === 'run') {
+    if (loaded.hash === began?.hash && admitted.digest === digestOfInputs(loaded))
+      return { by, signer, roles, claimedBy, rule, parent, unsigned }
+    throw new InputError('The runbook or the inventory has just changed. Schedule the run again.')
+  }
   if (admitted.kind === 'fleet') {
     const isSame =
       (loaded.runbookHash ?? loaded.hash) === began?.hash &&

@@ -2,9 +2,10 @@ import { InputError } from '../../activities/common/failure.ts'
 import { digestOf } from '../../audit/record/chain.ts'
 import type { DecisionChecked, RunAdmitted } from '../../audit/record/event.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { canonicalName, isAmong } from '../../dsl/policy/person.ts'
+import { canonicalName, isAmong, type Person } from '../../dsl/policy/person.ts'
 import { governs, type Policy } from '../../dsl/policy/policy.ts'
 import { covers, type Harm, harmText } from '../../dsl/program/harm.ts'
+import { startGraceMs } from '../../dsl/program/start-time.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { defined, mapValues, own } from '../../dsl/util/json.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
@@ -208,18 +209,24 @@ function requireAuthority(
   requirePermission(policy, subject, abilities, target, inventory)
 }
 
+/** True if the policy still has the key that signed for this user, or needs none. */
+export function isStillVouched(policy: Policy, { by, signer }: Person, forAnyone = false): boolean {
+  if (signer === undefined) return policy.unsigned !== 'refuse'
+  const key = own(policy.signers ?? {}, signer)
+  return key !== undefined && (forAnyone || isAmong(by, key.people ?? [by]))
+}
+
 /** Returns the approvals of a run whose users and keys are still in the policy. */
 export function validApprovals(
   policy: Policy,
-  { admitted, decisions }: LedgerEntry,
+  { began, admitted, decisions }: LedgerEntry,
   inventory: Inventory,
 ): readonly DecisionChecked[] {
+  // The approvals of a scheduled run are for its time. The margin is for clocks that differ.
+  if (Date.now() < (began?.scheduled?.atMs ?? 0) - startGraceMs) return []
   return decisions.filter((one) => {
-    const { decision, by, signer, update } = one
-    if (decision !== 'approve' || admitted === undefined) return false
-    const key = signer === undefined ? undefined : own(policy.signers ?? {}, signer)
-    const isVouched = key !== undefined && (update === '' || isAmong(by, key.people ?? [by]))
-    if (signer === undefined ? policy.unsigned === 'refuse' : !isVouched) return false
+    if (one.decision !== 'approve' || admitted === undefined) return false
+    if (!isStillVouched(policy, one, one.update === '')) return false
     try {
       requireAuthority(policy, admitted, one, inventory)
       return true

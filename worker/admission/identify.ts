@@ -43,17 +43,19 @@ export interface Starter {
   readonly standing?: StandingStart
   readonly person?: string
   readonly overrides: readonly string[]
+  /** The start time, as the requester wrote it. */
+  readonly at?: string | undefined
   /** Set if the worker requires a verified identity and the start has none, so a user must confirm it. */
   readonly isRequest?: true
   /** Why an unsigned start needs no confirmation. */
   readonly unsigned?: RunAdmitted['unsigned']
   /** Set if a worker started the run to fence a host. The approval of a recovery stands in for the policy. */
   readonly isFence?: true
-  /** The admitted fleet or incident that started the run. */
+  /** The admitted fleet or incident that started the run, or the scheduled run that a plan is for. */
   readonly parent?: LedgerEntry & { readonly admitted: RunAdmitted }
 }
 
-type Asked = Pick<LoadRequest, 'run' | 'runbook' | 'inputs' | 'by' | 'overrides' | 'proof'>
+type Asked = Pick<LoadRequest, 'run' | 'runbook' | 'inputs' | 'by' | 'overrides' | 'proof' | 'at'>
 
 /** Determines who is starting a run, plan or fleet. Throws `InputError` if the worker must not admit the start. */
 export async function identify(
@@ -65,7 +67,8 @@ export async function identify(
   const kind = isFleet ? 'fleet' : activityInfo().workflowType === 'quoratePlan' ? 'plan' : 'run'
   const overrides = asked.overrides === true ? ['unknown'] : (asked.overrides ?? [])
   const admits = admitsRuns(authority, policy)
-  const named = (by: string) => ({ kind, policy, overrides, by: canonicalName(by, policy?.aliases) }) as const
+  const named = (by: string) =>
+    ({ kind, policy, overrides, at: asked.at, by: canonicalName(by, policy?.aliases) }) as const
   const proof = proofSchema.safeParse(asked.proof).data ?? {}
   const { id, key } = asked.run
   const hasTicket = async ({ atMs }: ExecutionStart) =>
@@ -79,7 +82,12 @@ export async function identify(
   const start = await readOwnStart(authority, asked.run, admits)
   const claimed = named(asked.by ?? (start.identity || 'someone'))
   const parent = admits && start.parent ? await findEntry(authority, start.parent) : undefined
-  if (parent?.admitted && !parent.hasEnded && ['fleet', 'incident'].includes(parent.admitted.kind))
+  const isForParent = kind === 'plan' && parent?.began?.scheduled !== undefined
+  if (
+    parent?.admitted &&
+    !parent.hasEnded &&
+    (isForParent || ['fleet', 'incident'].includes(parent.admitted.kind))
+  )
     return { ...claimed, parent: { ...parent, admitted: parent.admitted } }
   if (admits && proof.ticket && (await hasTicket(start)))
     return { ...claimed, by: backupRequester, signer: 'worker', standing: 'continuous-backup' }
@@ -163,7 +171,7 @@ async function readOwnStart(
 /** Checks a start's signatures. `why` is set if it lacks one that the policy accepts. */
 async function checkProof(
   authority: Authority,
-  asked: Pick<Asked, 'run' | 'runbook' | 'inputs' | 'by'> & {
+  asked: Pick<Asked, 'run' | 'runbook' | 'inputs' | 'by' | 'at'> & {
     kind: 'run' | 'plan' | 'fleet'
     overrides: readonly string[]
     proof: StartProof
@@ -183,6 +191,7 @@ async function checkProof(
     by,
     override,
     schedule,
+    at: asked.at,
   })
   const whyUsed = async (signed: Signature): Promise<string | undefined> => {
     const late = schedule ? undefined : whyNotFresh('start', signed, atMs)

@@ -24,6 +24,7 @@ const names = [
   'run.requested',
   'run.admitted',
   'run.reloaded',
+  'run.rechecked',
   'decision.checked',
   'run.ended',
 ] as const
@@ -54,13 +55,21 @@ export class Ledger {
       .flatMap((event) => (event.name === 'run.reloaded' ? [event.data] : []))
       .toSorted((a, b) => a.ask - b.ask)
       .at(-1)
+    const rechecks = events.flatMap((event) => (event.name === 'run.rechecked' ? [event.data] : []))
+    const voidUntil = events.findLastIndex(
+      (event) => event.name === 'run.rechecked' && event.data.changes.length > 0,
+    )
     return {
       key,
+      /** True if a scheduled run has passed its check at another question than this one. */
+      hasStarted: (ask: number) => rechecks.some((one) => one.changes.length === 0 && one.ask !== ask),
       reloaded,
       began: began && { ...began, ...(reloaded && { hash: reloaded.hash, program: reloaded.program }) },
       requested: events.find((event) => event.name === 'run.requested')?.data,
-      admitted: admitted && { ...admitted, ...reloaded?.admission },
-      decisions: events.flatMap((event) => (event.name === 'decision.checked' ? [event.data] : [])),
+      admitted: admitted && { ...admitted, ...rechecks.at(-1)?.admission, ...reloaded?.admission },
+      decisions: events
+        .slice(voidUntil + 1)
+        .flatMap((event) => (event.name === 'decision.checked' ? [event.data] : [])),
       hasEnded: events.some(({ name }) => name === 'run.ended'),
     }
   }

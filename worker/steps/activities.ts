@@ -50,6 +50,8 @@ import type {
 } from '../../workflows/contract/ports.ts'
 import type { PreflightRequest } from '../../workflows/contract/preflight.ts'
 import { checkDecision } from '../admission/decisions.ts'
+import { recheckRun } from '../admission/recheck.ts'
+import type { RecheckRequest } from '../../workflows/contract/scheduled-run.ts'
 import { currentExecution } from '../admission/execution.ts'
 import { beginFleet, beginRun } from '../start/begin-run.ts'
 import type { ClusterRequest, DurationsRequest, PreviewRequest } from '../../workflows/contract/plan.ts'
@@ -160,6 +162,10 @@ function gatedActivities(options: ActivityOptions) {
         await gate.ownProgram(request.run, request.loaded)
         return prepareReload(request, options)
       }),
+    'quorate.recheck': (request: RecheckRequest) =>
+      asInputFailure(() =>
+        gate.ownProgram(request.run, request.loaded).then(() => recheckRun(request, options)),
+      ),
     'quorate.adopt': (request: ReloadAdoption) =>
       asInputFailure(() => gate.unconfined([], request.run.key).then(() => adoptReload(request, options))),
     'quorate.borrow': gated(

@@ -8,6 +8,7 @@ import type { RunTarget } from '../../dsl/policy/permit.ts'
 import type { Requirement } from '../../dsl/policy/rules.ts'
 import type { Signature, StartProof } from '../../dsl/policy/signed.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
+import type { StartTime } from '../../dsl/program/start-time.ts'
 import type { LockAddress } from '../../dsl/program/lock.ts'
 import type { ActionVersion, Json, Program } from '../../dsl/program/program.ts'
 import type { LockHolder, LockMemo } from './lock.ts'
@@ -189,7 +190,11 @@ export type NamedUser = { readonly by: string; readonly signer?: string }
 
 /** The `status` query. `by` is the user who started the run. */
 export interface RunStatus
-  extends NamedUser, Pick<LoadedRun, 'reloadedAt'>, Pick<LockHolder, 'idle'>, Pick<WaitingRun, 'under'> {
+  extends
+    NamedUser,
+    Pick<LoadedRun, 'reloadedAt' | 'scheduled'>,
+    Pick<LockHolder, 'idle'>,
+    Pick<WaitingRun, 'under'> {
   readonly reach?: Reach
   readonly run: RunIdentity
   readonly title: string
@@ -202,6 +207,8 @@ export interface RunStatus
   readonly plan?: string
   /** Set from the pause request until `resume`. The run stops before its next step. */
   readonly paused?: NamedUser & { readonly reason: string; readonly sinceMs: number }
+  /** For a scheduled run: summaries of the questions that it may ask once it has started. */
+  readonly laterQuestions?: readonly string[]
   /** The run that holds the lock, while this one waits for it. */
   readonly queuedBehind?: LockHolder
   /** The remedy that holds this run's lock. */
@@ -274,6 +281,8 @@ export interface RunMemo {
   readonly override?: readonly string[] | string
   /** Set by a run that continues as new: when its first execution started. */
   readonly startedMs?: number
+  /** Set by a run with `at`: the time that it stands for. */
+  readonly scheduledMs?: number
   /** For tests: continue as new after this number of events. */
   readonly continueAfterEvents?: number
   /** For tests: treat the history as nearly full after this number of events. */
@@ -442,6 +451,8 @@ export interface LoadedRun extends RunBasis, RunFlags {
   readonly requirements?: readonly Requirement[]
   /** Set if the worker controls who can start runs. */
   readonly target?: RunTarget
+  /** Set if the run is approved first, and starts at this time. */
+  readonly scheduled?: StartTime
   /** The start was not signed, so the run waits until an authorized user confirms it. */
   readonly isRequest?: true
   /**

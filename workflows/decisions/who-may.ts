@@ -3,7 +3,7 @@ import { listed } from '../../dsl/util/near.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
 import { isAmong, isSamePerson, type Person } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
-import type { Approval, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
+import type { Approval, Decision, DecisionKind, UpdateName, Waiting } from '../contract/ports.ts'
 import { harmText } from '../../dsl/program/harm.ts'
 import { own } from '../../dsl/util/json.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
@@ -57,6 +57,23 @@ function whyNoEmergency({ decision, by = '', policy, emergency }: DecisionReques
   const { people = [] } = own(policy.signers ?? {}, emergency?.signer ?? '') ?? {}
   if (people.length > 0 && people.every((one) => isSamePerson(one, by))) return undefined
   return 'Emergency access requires a personal key. Use a signer whose "people" field contains only this user.'
+}
+
+/** Returns why approvals that were given earlier do not meet these terms. */
+export function whyNotEnough(
+  approvers: readonly (VouchedPerson & Pick<Decision, 'emergency'>)[],
+  terms: ApprovalTerms,
+  { policy, requester }: Parties,
+): string | undefined {
+  for (const { by, signer, roles, emergency } of approvers) {
+    if (policy?.unsigned === 'refuse' && signer === undefined) return `The approval of ${by} is not signed.`
+    const asked = { decision: 'approve', by, signer, roles, policy, requester, approval: terms } as const
+    const why = whyNotAllowed({ ...asked, emergency: emergency && { signer } })
+    if (why !== undefined) return why
+  }
+  const { people = 1 } = terms
+  const isEnough = approvers.length >= people || approvers.some(({ emergency }) => emergency)
+  return isEnough ? undefined : `${people} different users must approve.`
 }
 
 /** Returns why an advance approval, given by the requester through an input, is not valid. */

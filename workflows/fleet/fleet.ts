@@ -60,7 +60,12 @@ interface Cluster {
 
 async function run(session: RunSession, input: Json | undefined): Promise<RunResult> {
   const { inputs } = takeOptions(input)
-  const { by, reason, proof } = memoOf()
+  const { by, reason, proof, at } = memoOf()
+  if (at !== undefined)
+    throw failure(
+      'InputError',
+      'A fleet cannot start later. Schedule a run for each cluster. Nothing was changed.',
+    )
   const { id, key } = session.identity
   const asked = await load({ input: inputs, run: { id, key }, ...defined({ by, reason, proof }) })
   session.load(asked.loaded, undefined)

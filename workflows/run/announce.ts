@@ -27,7 +27,7 @@ export const notify = (request: NotifyRequest, summary: string): Promise<NoticeR
     retry: { initialInterval: '500ms', maximumAttempts: 3 },
   })
 
-type Announcement = Required<Pick<NotifyRequest, 'event' | 'name' | 'step' | 'text'>>
+type Announcement = Required<Pick<NotifyRequest, 'name' | 'step' | 'text'>> & Pick<NotifyRequest, 'event'>
 
 /** Sends a notification. A delivery failure does not affect the run. */
 async function announce(session: RunSession, announcement: Announcement, summary: string): Promise<void> {
@@ -76,7 +76,11 @@ export async function announceWaits(
     const { waiting } = session
     if (waiting === undefined) continue
     const { ask = 0, failure, sinceMs, approval } = waiting
-    const tell = async (event: Announcement['event'], name: string, text: string): Promise<void> => {
+    const tell = async (
+      event: NonNullable<Announcement['event']>,
+      name: string,
+      text: string,
+    ): Promise<void> => {
       if (events.includes(event))
         await announce(
           session,
@@ -114,6 +118,13 @@ function waitText(session: RunSession, waiting: Waiting, waitedMs?: number): str
     `${how} Started by ${identityText(startedBy)}.`,
     `To answer: ${loaded?.consoleUrl === undefined ? '' : `${loaded.consoleUrl} or `}quorate ${choices[0]?.kind} ${identity.id} --ask ${waiting.ask}`,
   ].join('\n')
+}
+
+/** Tells the subscribers of `step` what a scheduled run does at its time. */
+export async function announceStart(session: RunSession, what: string, name = 'start'): Promise<void> {
+  if (session.loaded?.announces?.events.includes('step') !== true) return
+  const text = `${nameOf(session)} ${what} Scheduled by ${identityText(session.startedBy)}.`
+  await announce(session, { name: `scheduled/${name}`, step: '', text }, `notify: ${name}`)
 }
 
 /** True if a question's `remind` time coincides with its expiry. */

@@ -1,7 +1,8 @@
+import { ActivityFailure } from '@temporalio/common'
 import { proxyActivities, sleep } from '@temporalio/workflow'
 import { failure } from './end-failure.ts'
 import { whatDiffers } from './fingerprint.ts'
-import type { ClusterRequest, ClusterSnapshot } from '../contract/plan.ts'
+import type { ClusterRequest, ClusterSnapshot, Plan } from '../contract/plan.ts'
 import { memoOf } from './run-memo.ts'
 import type { RunIdentity } from '../contract/ports.ts'
 
@@ -10,6 +11,11 @@ type Activities = { readonly 'quorate.cluster': (request: ClusterRequest) => Pro
 const { 'quorate.cluster': readCluster } = proxyActivities<Activities>({
   startToCloseTimeout: '1m',
   retry: { initialInterval: '500ms', maximumInterval: '10s', nonRetryableErrorTypes: ['InputError'] },
+})
+
+const { 'quorate.cluster': tryCluster } = proxyActivities<Activities>({
+  startToCloseTimeout: '1m',
+  retry: { initialInterval: '500ms', maximumAttempts: 4, nonRetryableErrorTypes: ['InputError'] },
 })
 
 /**
@@ -25,11 +31,7 @@ export async function requireSameCluster({ id, key, cluster }: RunIdentity): Pro
     return whatDiffers(planned, fingerprint)
   }
   let differences = await differencesNow()
-  if (differences.length > 0) {
-    // A member may just have been slow to respond, so read the cluster once more.
-    await sleep(lateMs, { summary: 'read the cluster again' })
-    differences = await differencesNow()
-  }
+  if (differences.length > 0) differences = await onceMore(differencesNow)
   if (differences.length === 0) return
   throw failure(
     'InputError',
@@ -37,4 +39,23 @@ export async function requireSameCluster({ id, key, cluster }: RunIdentity): Pro
   )
 }
 
-const lateMs = 2000
+/** Says how a cluster differs from a plan, one sentence each. Not knowing counts as a difference. */
+export async function changesSincePlan({ cluster, fingerprint: planned }: Plan): Promise<readonly string[]> {
+  if (cluster === undefined) return []
+  const changesNow = async (): Promise<readonly string[]> => {
+    const now = await tryCluster({ cluster }).catch((error: unknown) => {
+      if (error instanceof ActivityFailure) return undefined
+      throw error
+    })
+    if (planned && now) return whatDiffers(planned, now.fingerprint).map((one) => `In ${cluster}, ${one}.`)
+    return [`The state of ${cluster} could not be read ${now ? 'when the run was planned' : 'at the start'}.`]
+  }
+  const changes = await changesNow()
+  return changes.length === 0 ? [] : onceMore(changesNow)
+}
+
+/** A member may just have been slow to respond. */
+async function onceMore(read: () => Promise<readonly string[]>): Promise<readonly string[]> {
+  await sleep(2000, { summary: 'read the cluster again' })
+  return read()
+}

@@ -14,6 +14,7 @@ import { type RunLayout, runLayout } from '../../views/run/layout.ts'
 export interface ChecklistInput
   extends
     Pick<RunStatus, 'title' | 'view' | 'paused' | 'queuedBehind' | 'down' | 'unconfirmed'>,
+    Pick<RunStatus, 'scheduled' | 'laterQuestions'>,
     Partial<Person> {
   readonly run?: RunStatus['run']
   readonly needsOwner?: true | undefined

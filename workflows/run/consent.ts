@@ -1,9 +1,10 @@
 import { workflowInfo } from '@temporalio/workflow'
 import { covers } from '../../dsl/program/harm.ts'
-import { afterColon } from '../../dsl/util/text.ts'
+import { afterColon, isoTime } from '../../dsl/util/text.ts'
 import { areAccepted } from '../../dsl/program/consequence.ts'
 import type { Approval, Waiting } from '../contract/ports.ts'
 import type { Consent } from '../contract/run-api.ts'
+import type { EarlierApproval } from '../contract/scheduled-run.ts'
 import type { Decidable } from '../decisions/updates.ts'
 import { type Parties, whyNotAllowed } from '../decisions/who-may.ts'
 import { memoOf } from './run-memo.ts'
@@ -45,7 +46,16 @@ export function approveByConsent(waiting: Waiting, run: Decidable): void {
   const consent = consentFor(waiting, run)
   if (typeof consent !== 'object') return
   const { author, incident } = consent
-  const comment = `as part of the proposal from ${incident}${afterColon(author.comment)}`
+  approveFor(author, `as part of the proposal from ${incident}`, waiting, run)
+}
+
+/** Approves a question of a scheduled run on behalf of those who approved it before the start. */
+export function approveAsBefore({ approvers, ask, atMs }: EarlierApproval, waiting: Waiting, run: Decidable) {
+  for (const author of approvers) approveFor(author, `in question ${ask}, at ${isoTime(atMs)}`, waiting, run)
+}
+
+function approveFor(author: Consent['author'], where: string, waiting: Waiting, run: Decidable): void {
+  const comment = `${where}${afterColon(author.comment)}`
   run.decide({
     kind: 'approve',
     by: author.by,
@@ -60,7 +70,7 @@ export function approveByConsent(waiting: Waiting, run: Decidable): void {
     outcome: 'accepted',
     comment,
     step: waiting.failure.step,
-    ask: 1,
+    ask: waiting.ask ?? 1,
     update: '',
   })
 }

@@ -2,6 +2,7 @@ import { CancelledFailure } from '@temporalio/common'
 import { condition } from '@temporalio/workflow'
 import { asOwner, confirmCommand, ownerStep } from '../../dsl/policy/owner.ts'
 import { identityText } from '../../dsl/policy/person.ts'
+import { startTimeText } from '../../dsl/program/start-time.ts'
 import { firstLines, shortened } from '../../dsl/util/text.ts'
 import type { Approval } from '../contract/ports.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
@@ -46,13 +47,14 @@ export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Pr
 
 function questionOf(
   id: string,
-  { program, inputs, by, target, needsOwner }: LoadedRun,
+  { program, inputs, by, target, needsOwner, scheduled }: LoadedRun,
   expiresAfterMs: number,
 ): Approval {
   const { override = [] } = memoOf()
   const lines = [
     `The request to run ${program.name} comes from ${identityText({ by })} and has no valid signature.`,
     ...(target?.clusters.length ? [`Clusters: ${target.clusters.join(', ')}`] : []),
+    ...(scheduled ? [`Scheduled for: ${startTimeText(scheduled)}`] : []),
     ...(override.length > 0 ? [`Guards it can override: ${[override].flat().join(', ')}`] : []),
     ...Object.entries(inputs).map(([name, value]) => `${name}: ${JSON.stringify(value)}`),
   ].map((line) => shortened(line, 1000))

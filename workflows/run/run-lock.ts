@@ -123,7 +123,7 @@ async function firstLock(
     if (session.cancelRequested) {
       throw new CancelledFailure('Cancelled while waiting for the lock. Nothing was changed.')
     }
-    const { isBackup, under } = session.loaded ?? {}
+    const { isBackup, under, scheduled } = session.loaded ?? {}
     try {
       const locks = await (waiting === undefined ? acquire() : acquireBeside())
       if (waiting !== undefined) session.amend({ beside: waiting })
@@ -138,7 +138,8 @@ async function firstLock(
         session.amend({ under: await borrowFrom(holder, session) })
         continue
       }
-      if (under || (memoOf().wait !== true && !holder.isBrief)) throw locked(error, adviceFor(holder))
+      if (under || (memoOf().wait !== true && !scheduled && !holder.isBrief))
+        throw locked(error, adviceFor(holder))
       session.queued(holder)
       await queue(session, () =>
         marking && holder.elsewhere

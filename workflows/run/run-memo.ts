@@ -12,11 +12,14 @@ import { type FieldRule, textField } from '../decisions/update-argument.ts'
 export function memoOf(): RunMemo {
   const memo: Partial<Record<keyof RunMemo, unknown>> = workflowInfo().memo ?? {}
   const { by, reason, via, wait, probe, watch, plan, override, fleet, hash, thread, consent, proof } = memo
-  const { under, continueAfterEvents, fullAfterEvents } = memo
+  const { at, under, continueAfterEvents, fullAfterEvents } = memo
   return {
     ...(typeof by === 'string' && by !== '' ? { by } : {}),
     ...(typeof reason === 'string' ? { reason } : {}),
     ...(via === 'assistant' ? { via } : {}),
+    ...(at !== undefined &&
+      at !== null &&
+      at !== '' && { at: typeof at === 'string' ? at : JSON.stringify(at) }),
     ...(typeof wait === 'boolean' ? { wait } : {}),
     ...(typeof under === 'string' ? { under } : {}),
     ...(typeof probe === 'boolean' ? { probe } : {}),
@@ -102,6 +105,7 @@ const flag: FieldRule = { wanted: 'true or false', accepts: (value) => typeof va
 const kinds = new Map<string, FieldRule>([
   ['by', textField(200)],
   ['reason', textField(1000)],
+  ['at', textField(100)],
   ['wait', flag],
   ['under', textField(1000)],
   ['probe', flag],

@@ -24,6 +24,7 @@ import type {
   Waiting,
 } from '../contract/ports.ts'
 import type { Edits, LoadedRun, NamedUser, RunResult, RunStatus } from '../contract/run-api.ts'
+import type { EarlierApprovals } from '../contract/scheduled-run.ts'
 import { type CarriedJournal, Journal } from '../decisions/journal.ts'
 import { offered } from '../decisions/offers.ts'
 import { unconfirmedOf } from '../decisions/unconfirmed.ts'
@@ -32,7 +33,8 @@ import { expired, together } from '../interpreter/approval.ts'
 import type { StepFailure } from '../interpreter/failure.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import { checklist } from './checklist.ts'
-import { approveByConsent } from './consent.ts'
+import { approveAsBefore, approveByConsent } from './consent.ts'
+import { earlierAnswerTo } from './earlier-approvals.ts'
 import { editNotes } from './edit-notes.ts'
 import { PhasePublisher } from './phase-publisher.ts'
 import { askedEntry, withTerms } from './questions.ts'
@@ -75,6 +77,11 @@ export class RunSession implements Decidable {
   cancelRequested = false
   /** The names of the inputs that the requester gave. */
   givenInputs: readonly string[] = []
+  /** For a scheduled run: what was approved before its start, and what could not be. */
+  earlier: EarlierApprovals | undefined
+  laterQuestions: readonly string[] = []
+  /** Why an earlier approval does not apply to the current question. */
+  #note: string | undefined
   /** The run that each reload would lead to. */
   readonly corrected = new WeakMap<Reload, LoadedRun>()
   /** The remedy that holds this run's lock. */
@@ -142,7 +149,7 @@ export class RunSession implements Decidable {
       withTerms(
         {
           ...waiting,
-          ...defined({ lentTo: this.lentTo }),
+          ...defined({ lentTo: this.lentTo, note: waiting.note ?? this.#note }),
           ...this.#requestFor(waiting),
           ...this.#asksAgain(waiting),
         },
@@ -359,6 +366,7 @@ export class RunSession implements Decidable {
         target: this.loaded?.target,
         reloadedAt: this.loaded?.reloadedAt,
       }),
+      ...this.#schedule,
       startedMs: this.startedMs,
       inputs: this.loaded?.inputs ?? {},
       view: this.#viewNow,
@@ -390,6 +398,24 @@ export class RunSession implements Decidable {
     this.#given = []
     this.note(askedEntry(waiting))
     approveByConsent(waiting, this)
+    this.#useEarlierApproval(waiting)
+  }
+
+  #useEarlierApproval(waiting: Waiting): void {
+    const { earlier, loaded } = this
+    const answer = earlier && loaded && earlierAnswerTo(waiting, earlier, loaded.program, this)
+    this.#note = answer?.kind === 'changed' ? answer.note : undefined
+    if (!earlier || answer?.kind !== 'approved') return
+    this.earlier = { ...earlier, used: [...earlier.used, answer.use] }
+    approveAsBefore(answer.approval, waiting, this)
+  }
+
+  get #schedule(): Pick<RunStatus, 'scheduled' | 'laterQuestions'> {
+    const { laterQuestions } = this
+    return {
+      ...defined({ scheduled: this.loaded?.scheduled }),
+      ...(laterQuestions.length > 0 && { laterQuestions }),
+    }
   }
 
   get #viewNow(): RunView {
@@ -416,6 +442,7 @@ export class RunSession implements Decidable {
         view: this.#viewNow,
         down: this.down,
         needsOwner: this.loaded?.needsOwner,
+        ...this.#schedule,
         ...this.#unconfirmed,
         ...this.startedBy,
         reason: memoOf().reason,

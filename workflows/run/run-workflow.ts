@@ -15,6 +15,9 @@ import { lockLabel } from '../../dsl/program/lock.ts'
 import { requireSameCluster } from './as-planned.ts'
 import { type Monitor, startMonitor, withSteps } from './monitor.ts'
 import type { LoadedRun, LoadRequest, RunResult, StartRefusal } from '../contract/run-api.ts'
+import type { ChangesAtStart, EarlierApprovals } from '../contract/scheduled-run.ts'
+import { untilDue } from './scheduled-start.ts'
+import type { StartTime } from '../../dsl/program/start-time.ts'
 import { announceWaits, withEndAnnounced } from './announce.ts'
 import { openChatRefusals } from './chat-refusals.ts'
 import { cancelled, failure } from './end-failure.ts'
@@ -55,6 +58,9 @@ export interface Carried {
   readonly measured?: Availability
   readonly down?: readonly DownMember[]
   readonly remedies?: readonly FinishedRemedy[]
+  /** Set if a scheduled run has not started, because it must ask again. It holds no lock. */
+  readonly changed?: ChangesAtStart
+  readonly earlier?: EarlierApprovals
 }
 
 type LoadActivities = { readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun> }
@@ -95,6 +101,7 @@ async function run(
   session.load(first.loaded, first.cluster)
   session.members.restore(first.down)
   session.remedies = first.remedies ?? []
+  session.earlier = first.earlier
   session.givenInputs = Object.keys(mapIn(given.inputs))
   void keepEvidence(session)
   const { announces, plan, recovers, lock, refusal } = first.loaded
@@ -106,6 +113,9 @@ async function run(
   }
   if (refusal !== undefined) throw ending(session, refusedAtStart(refusal))
   const admitted = first.loaded.isRequest ? await confirmed(session, first) : first
+  const { scheduled } = admitted.loaded
+  if (scheduled && (before === undefined || before.changed))
+    return startLater(session, admitted, scheduled, input)
   const release = await locksOf(session, admitted, before !== undefined)
   const carried = { ...admitted, loaded: session.loaded ?? admitted.loaded }
   if (before === undefined) await asPlanned(session, release)
@@ -117,6 +127,36 @@ async function run(
   if (recovers) await noteRecovery(session)
   await condition(() => allHandlersFinished() && session.settled)
   return result(session, carried, end)
+}
+
+/**
+ * Continues as new once a scheduled run has been checked at its time, because a worker compares the steps of one
+ * execution with one program. The run counts as started from then on.
+ */
+async function startLater(
+  session: RunSession,
+  { changed, ...carried }: Carried,
+  scheduled: StartTime,
+  input: Json | undefined,
+): Promise<never> {
+  if (memoOf().under !== undefined)
+    throw failure('InputError', 'A remedy cannot start later. Remove "at" or "under". Nothing was changed.')
+  if (!changed) await requireSameCluster(session.identity)
+  const waiting = { session, loaded: carried.loaded, scheduled, asks: carried.state.asks ?? 0, changed }
+  const { loaded, asks, ...due } = await untilDue(waiting, () => locksOf(session, carried, false))
+  const next: Carried = {
+    ...carried,
+    loaded,
+    state: { ...carried.state, asks },
+    journal: session.journal.carried(),
+    ...('changed' in due ? due : { startedMs: Date.now(), earlier: { given: due.approvals, used: [] } }),
+  }
+  return continued(next.startedMs, input, packed(next))
+}
+
+function continued(startedMs: number, ...args: Parameters<typeof runWorkflow>): Promise<never> {
+  const memo = { ...workflowInfo().memo, startedMs }
+  return makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout, memo })(...args)
 }
 
 async function confirmed(session: RunSession, request: Carried): Promise<Carried> {
@@ -145,7 +185,7 @@ async function noteRecovery(session: RunSession): Promise<void> {
 }
 
 async function firstCarried(session: RunSession, given: SplitInput): Promise<Carried> {
-  const { by, reason, via, override, plan, proof, hash } = memoOf()
+  const { by, reason, via, override, plan, proof, hash, at } = memoOf()
   const { id, key, runbook } = session.identity
   const loaded = await load({
     runbook,
@@ -153,7 +193,7 @@ async function firstCarried(session: RunSession, given: SplitInput): Promise<Car
     ...(override !== undefined && { overrides: [override].flat() }),
     ...(plan?.lock !== undefined && { plan }),
     run: { id, key },
-    ...defined({ by, reason, via, proof }),
+    ...defined({ by, reason, via, proof, at }),
   })
   if (loaded.program.format !== 1) {
     throw failure(
@@ -186,11 +226,11 @@ function clusterOf({ program, inputs }: LoadedRun): string | undefined {
   )
 }
 
-async function locksOf(session: RunSession, carried: Carried, continued: boolean): Promise<Release> {
+async function locksOf(session: RunSession, carried: Carried, isContinued: boolean): Promise<Release> {
   const { cluster, loaded } = carried
   const lock = cluster === undefined || loaded.program.effect === 'read' ? loaded.lock : { cluster }
   if (lock === undefined || loaded.isFence) return async () => undefined
-  return holdLock({ session, lock, continued, marking: leaseTargetsOf(loaded, cluster) })
+  return holdLock({ session, lock, continued: isContinued, marking: leaseTargetsOf(loaded, cluster) })
 }
 
 async function asPlanned(session: RunSession, release: Release): Promise<void> {
@@ -226,21 +266,21 @@ function handOverOf(
       ...(measured && { measured }),
       ...((carried.down ?? session.members.declared.length > 0) && { down: session.members.declared }),
       ...(session.remedies.length > 0 && { remedies: session.remedies }),
+      // Those who approved before the start have not seen a corrected runbook.
+      ...(session.earlier && {
+        earlier: loaded === carried.loaded ? session.earlier : { given: [], used: [] },
+      }),
       journal: session.journal.carried(),
     })
-  const continued = (...args: Parameters<typeof runWorkflow>) => {
-    const memo = { ...workflowInfo().memo, startedMs: carried.startedMs }
-    return makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout, memo })(...args)
-  }
   return {
     canContinueAsNew: (state, loaded) => canBeHandedOver(input, handedOver(state, loaded)),
     // Returns if an update or cancellation arrives while the probe stops, because the new execution would not see it.
     async continueAsNew(state, loaded) {
-      if (!monitor) return continued(input, handedOver(state, loaded))
+      if (!monitor) return continued(carried.startedMs, input, handedOver(state, loaded))
       const measured = await monitor.end()
       const asked = session.paused || session.cancelRequested || !allHandlersFinished() || !session.settled
       if (asked) return monitor.again(measured)
-      await continued(input, handedOver(state, loaded, measured))
+      await continued(carried.startedMs, input, handedOver(state, loaded, measured))
     },
   }
 }

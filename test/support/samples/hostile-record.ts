@@ -98,6 +98,7 @@ function otherEvents(): readonly AuditEvent[] {
     plan: 'p',
     hash: 'h',
     difference: ['- a', '+ b'],
+    changes: ['c'],
     fingerprint: {},
     output: { a: 'b' },
     asked: {},

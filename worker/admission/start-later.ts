@@ -1,0 +1,44 @@
+import { InputError } from '../../activities/common/failure.ts'
+import { everyStep } from '../../dsl/program/every-step.ts'
+import { harmKinds } from '../../dsl/program/harm.ts'
+import type { ApproveStep, Program } from '../../dsl/program/program.ts'
+import { parseStartTime } from '../../dsl/program/start-time.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import type { LoadedRun } from '../../workflows/contract/run-api.ts'
+import type { Starter } from './identify.ts'
+
+/** Returns the time for which a run is scheduled or a plan is made, if any. Throws `InputError`. */
+export function startTimeOf(
+  { at, kind, standing, parent }: Starter,
+  program: Program,
+): Pick<LoadedRun, 'scheduled' | 'windowsAtMs'> {
+  if (at === undefined) return {}
+  if (standing !== undefined || (parent && kind === 'run'))
+    throw new InputError('Only a user can start a run at a later time. Remove "at". Nothing was changed.')
+  if (mayLoseDataUnasked(program))
+    throw new InputError(
+      `${program.name} cannot be scheduled, because it can lose data without asking. Start it when you need it. Nothing was changed.`,
+    )
+  try {
+    const atMs = parseStartTime(at, Date.now())
+    return kind === 'plan' ? { windowsAtMs: atMs } : { scheduled: { text: at.trim(), atMs } }
+  } catch (error) {
+    throw new InputError(`The start time is invalid. ${messageOf(error)} Nothing was changed.`)
+  }
+}
+
+/** True if the requester can approve a data loss through an input. */
+export const mayLoseDataUnasked = ({ steps }: Pick<Program, 'steps'>): boolean =>
+  everyStep(steps).some((step) => step.kind === 'approve' && step.inAdvance && mayCoverLoss(step))
+
+/** An expression counts unless it names the kinds of impact that it chooses from. */
+function mayCoverLoss({ covers, consequences = [] }: ApproveStep): boolean {
+  const isLoss = consequences.some(({ value }) => {
+    const kind = value.kind === 'map' ? value.entries['kind'] : undefined
+    return kind?.kind === 'literal' && kind.value === 'loss'
+  })
+  if (isLoss || covers === undefined) return isLoss
+  const written = JSON.stringify(covers.kind === 'map' ? covers.entries['kind'] : covers)
+  const named = harmKinds.filter((kind) => written.includes(`"${kind}`) || written.includes(`'${kind}'`))
+  return named.length === 0 || named.includes('data-loss')
+}
