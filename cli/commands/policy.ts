@@ -11,6 +11,7 @@ import { readRules } from '../files/read-rules.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { plainLine } from '../view/terminal.ts'
 import { policyInit } from './policy-init.ts'
+import { policyWindows } from './policy-windows.ts'
 import { inventoryFlag } from '../files/inventory-file.ts'
 import { systemOf } from '../../dsl/systems.ts'
 
@@ -32,6 +33,7 @@ Example: quorate policy check ada run ${systemOf().runbooks.backup} --cluster pr
     const { governs } = await import('../../dsl/policy/policy.ts')
     const { abilities, standings } = await import('../../dsl/policy/rules.ts')
     const { unmatchedTerms } = await import('../../dsl/policy/unmatched.ts')
+    const { closureOf } = await import('../../dsl/policy/windows.ts')
     const ability = abilities.find((one) => one === action)
     if (ability === undefined)
       throw new UsageError(`Invalid action "${action}": expected one of ${abilities.join(', ')}.`)
@@ -76,8 +78,10 @@ Example: quorate policy check ada run ${systemOf().runbooks.backup} --cluster pr
       ({ name, harm, people, roles }) =>
         `The rule "${name}" requires ${people} ${people === 1 ? 'approval' : 'approvals'}${roles ? ` from the role ${roles.join(' or ')}` : ''} before any ${harm}.`,
     )
-    const lines = [message, ...(allowed && ability === 'run' ? terms : [])]
-    print({ allowed, rule, message, target, requirements }, lines.map(plainLine).join('\n'))
+    const closure = closureOf(policy, target, inventory, Date.now())
+    const closed = closure ? [`No disruption is allowed now: ${closure.why}`] : []
+    const lines = [message, ...(allowed && ability === 'run' ? [...terms, ...closed] : [])]
+    print({ allowed, rule, message, target, requirements, closure }, lines.map(plainLine).join('\n'))
     return allowed ? exitCodes.done : exitCodes.failed
   },
 }
@@ -123,4 +127,4 @@ async function adoptRuns(invocation: Invocation, connection: TemporalConnection,
   print(rows, lines.map(plainLine).join('\n') || 'No active runs need to be adopted.')
 }
 
-export const policyCommands: readonly Command[] = [policyInit, check, adopt]
+export const policyCommands: readonly Command[] = [policyInit, check, policyWindows, adopt]

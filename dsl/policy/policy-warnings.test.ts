@@ -10,6 +10,7 @@ test.each([
   [`signers: { chat: { ${key} }, ada: { ${key}, people: [ada] } }`, [/on call alone/]],
   [`signers: { chat: { ${key} } }\nrequesterApproves: true`, [/only the chat bot can submit decisions/]],
   [`signers: { chat: { ${key} } }\nunsigned: accept\nrequesterApproves: true`, []],
+  ['freezes: [{ name: audit }]', [/no one can override/]],
   ['', []],
 ])('the warnings of %j', (more, warnings) => {
   const read = readPolicy('policy.yaml', `${chat}\n${more}`)

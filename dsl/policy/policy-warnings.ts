@@ -4,7 +4,16 @@ import type { Policy } from './policy.ts'
 /** Warns about valid settings that can leave a run waiting with no one able to decide. Each warning includes a fix. */
 export function policyWarnings(policy: Policy | undefined): readonly string[] {
   if (policy === undefined) return []
-  const { signers = {}, unsigned, requesterApproves, chat, allow, emergency } = policy
+  const {
+    signers = {},
+    unsigned,
+    requesterApproves,
+    chat,
+    allow,
+    emergency,
+    windows = [],
+    freezes = [],
+  } = policy
   const hasPersonalKey = Object.values(signers).some(({ people }) => people !== undefined)
   const odd = Object.values(policy.roles)
     .flat()
@@ -21,5 +30,8 @@ export function policyWarnings(policy: Policy | undefined): readonly string[] {
     requesterApproves === false &&
       emergency === undefined &&
       'WARNING: under this policy, an operator who is on call alone cannot approve a recovery that they started. If that can happen, specify a role under `emergency`, or set `requesterApproves: true`.',
+    windows.length + freezes.length > 0 &&
+      emergency === undefined &&
+      'WARNING: under this policy, no one can override a window or a freeze without editing the policy. To allow that, specify a role under `emergency`.',
   ])
 }
