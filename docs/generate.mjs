@@ -58,7 +58,7 @@ const reference = {
   ),
   'policy.md': schemaPage(
     'Policy',
-    'For examples, see [Permissions](../how-to/permissions.md).',
+    'For examples, see [Permissions](../how-to/permissions.md) and [Follow your change process](../how-to/change-process.md).',
     policyJsonSchema(),
   ),
   'settings.md': settingsPage(dirname(here)),

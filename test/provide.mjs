@@ -34,6 +34,7 @@ export async function provideForFull(say) {
     await provideHosts(say)
     await providePostgres(say)
     if (spawnSync('haproxy', ['-v']).status !== 0) await aptInstall('haproxy', say)
+    if (spawnSync('socat', ['-V']).status !== 0) await aptInstall('socat', say)
     if (spawnSync('redis-server', ['--version']).status !== 0) await aptInstall('redis-server', say)
     const shells = ['tcsh', 'zsh', 'fish'].filter((shell) => spawnSync(shell, ['-c', 'true']).status !== 0)
     if (shells.length > 0) await aptInstall(shells.join(' '), say)

@@ -1,6 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { quorate } from '../../test/support/command.ts'
 
@@ -12,7 +12,10 @@ hosts: { h1: { address: 192.0.2.1 } }
 clusters: { prod: { members: { etcd-1: h1 } } }`
 
 function policyCommand(policy: string, ...words: readonly string[]) {
-  const files = { QUORATE_POLICY: join(directory, 'policy.yaml'), QUORATE_INVENTORY: join(directory, 'inventory.yaml') }
+  const files = {
+    QUORATE_POLICY: join(directory, 'policy.yaml'),
+    QUORATE_INVENTORY: join(directory, 'inventory.yaml'),
+  }
   writeFileSync(files.QUORATE_POLICY, policy)
   writeFileSync(files.QUORATE_INVENTORY, inventory)
   return quorate(['policy', ...words], { ...files, QUORATE_HOME: directory })
@@ -40,6 +43,18 @@ test('each rule is shown with its next change', async () => {
     'freeze  today    active until Wed 2027-01-13 at 00:00 UTC',
     'freeze  audit    active until it is removed',
     'freeze  sale     starts on Fri 2027-11-26 at 00:00 America/New_York',
+  ])
+})
+
+test('the files of the example are valid, and its rules match its cluster', async () => {
+  const example = resolve(__dirname, '../../examples/change-process')
+  const [QUORATE_POLICY, QUORATE_INVENTORY] = [join(example, 'policy.yaml'), join(example, 'inventory.yaml')]
+  expect(await quorate(['lint', example])).toEqual({ code: 0, out: 'All 8 files are valid.' })
+  const files = { QUORATE_POLICY, QUORATE_INVENTORY, QUORATE_HOME: directory }
+  const { out } = await quorate(['policy', 'windows', '--at', '2027-12-25T02:00Z', '--json'], files)
+  expect(JSON.parse(out)).toMatchObject([
+    { state: 'open', changes: '2027-12-25T06:00+01:00' },
+    { state: 'active', changes: '2028-01-03T08:00+01:00' },
   ])
 })
 

@@ -1,0 +1,52 @@
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
+import { offerVersion } from '../support/binaries.ts'
+import { campaignTest } from '../support/breadth.ts'
+import { type ChangeSite, startChangeSite } from '../support/change-process.ts'
+import { hasHaproxy } from '../support/haproxy.ts'
+import { type Inputs, leaderNow, startRun } from '../support/world.ts'
+
+const describeHere = hasHaproxy ? describe : describe.skip
+
+describeHere('a client writes through HAProxy, with the files in examples/change-process', () => {
+  let site: ChangeSite
+  beforeAll(async () => void (site = await startChangeSite({ version: '3.5' })))
+  afterEach(() => site.reset())
+  afterAll(() => site?.close())
+
+  const all = ['etcd-1', 'etcd-2', 'etcd-3']
+  const undisturbed = { misdirected: [], failed: [], lost: [] }
+  const witness = (runbook: string, inputs: Inputs) =>
+    site.witness(async () => {
+      const run = await startRun(site.world.connection, runbook, { cluster: 'demo', ...inputs })
+      expect((await run.result()).warnings).toBeUndefined()
+      return site.desk.ticketsOf(run)
+    })
+
+  test('no request reaches a member that an upgrade stops', async () => {
+    const version = await offerVersion(site.world, '3.6')
+    const seen = await witness('etcd-rolling-upgrade', { version, soak: '200ms', ask: false })
+    expect(seen).toMatchObject({ ...undisturbed, stopped: all, bypassed: all })
+    expect(seen.result).toMatchObject([
+      { title: 'etcd-rolling-upgrade on demo', requester: 'test', state: 'closed', outcome: 'done' },
+    ])
+  })
+
+  campaignTest('without the hooks, requests reach every member that a restart stops', async () => {
+    site.editInventory(({ clusters }) => void (clusters.demo.hooks = { beforeMember: [], afterMember: [] }))
+    const seen = await witness('etcd-rolling-restart', { soak: '200ms', tryFirst: false })
+    expect(new Set(seen.misdirected.map(({ server }) => server))).toEqual(new Set(all))
+    expect(seen.failed).not.toEqual([])
+  })
+
+  campaignTest('a member that has moved gets requests at its new address', async () => {
+    const seen = await witness('etcd-migrate-node', { member: 'etcd-2', to: 'h4', stable: '200ms' })
+    expect(seen).toMatchObject({ ...undisturbed, stopped: ['etcd-2'], bypassed: ['etcd-2'] })
+  })
+
+  campaignTest('no request reaches a leader that is replaced, and the new member is added', async () => {
+    const member = await leaderNow(site.world)
+    const seen = await witness('etcd-replace-member', { member, to: 'h2', name: 'etcd-9', stable: '200ms' })
+    expect(seen).toMatchObject({ ...undisturbed, stopped: [member], bypassed: [member] })
+    expect(site.haproxy.statuses()).toMatchObject({ [member]: 'MAINT', 'etcd-9': 'UP' })
+  })
+})
