@@ -1,4 +1,4 @@
-import { localMomentText, momentText } from '../util/moment.ts'
+import { localMomentText, offsetMomentText } from '../util/moment.ts'
 import type { Policy } from './policy.ts'
 import { frozenPeriodOf, searchOf } from './rule-times.ts'
 import type { FreezeRule, WindowRule } from './rules.ts'
@@ -43,6 +43,6 @@ const endOf = (state: string, ms = Infinity, zone?: string) =>
   ms === Infinity ? undefined : changeAt(`${state} until`, ms, zone)
 
 const changeAt = (lead: string, ms: number, zone = 'UTC') => ({
-  changes: momentText(ms, zone),
+  changes: offsetMomentText(ms, zone),
   text: `${lead} ${localMomentText(ms, zone)}`,
 })

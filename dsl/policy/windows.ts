@@ -1,4 +1,4 @@
-import { localMomentText, momentText } from '../util/moment.ts'
+import { localMomentText, offsetMomentText } from '../util/moment.ts'
 import { listed } from '../util/near.ts'
 import { windowSearchMs } from '../util/time-window.ts'
 import { restricts, type RuledInventory, type RunTarget } from './permit.ts'
@@ -36,7 +36,7 @@ export function closureOf(
   if (typeof next === 'string') return { kind, rule, why: `${text} ${next}` }
   const lead = kind === 'window' && next === obstacle.untilMs ? 'The next one opens' : 'The next opening is'
   const why = `${text} ${lead} on ${localMomentText(next, zone)}.`
-  return { kind, rule, why, opensMs: next, opens: momentText(next, zone) }
+  return { kind, rule, why, opensMs: next, opens: offsetMomentText(next, zone) }
 }
 
 const partsOf = (target: RunTarget): readonly RunTarget[] =>

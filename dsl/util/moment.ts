@@ -47,7 +47,7 @@ export function parseDayOrMoment(text: string, edge: 'start' | 'end', zone?: str
 }
 
 /** Formats a moment for `parseMoment`, in a zone's local time: `2027-01-16T02:00+01:00`. */
-export function momentText(ms: number, zone: string): string {
+export function offsetMomentText(ms: number, zone: string): string {
   const shownMs = wallClockOf(zone)(ms)
   const offset = new Date(Math.abs(shownMs - ms)).toISOString().slice(11, 16)
   return `${dateAndTime(shownMs)}${shownMs === ms ? 'Z' : `${shownMs < ms ? '-' : '+'}${offset}`}`
