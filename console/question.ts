@@ -64,7 +64,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
     ${has('answer') && approval?.answer && fieldOf('value', approval.answer, visit.inventory, run.cluster ?? '', queryOf(new URLSearchParams()))}
     <div class="actions">
       ${choices.map(({ kind, label, isDangerous }) =>
-        kind === all[0]?.kind && !isDangerous
+        kind === all[0]?.kind && kind !== 'reject' && !isDangerous
           ? html`<button class="main" name="decision" value="${kind}">${label}</button>`
           : html`<button
               class="${isDangerous ? 'danger' : ''}"
@@ -88,8 +88,8 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
   const needsAnother =
     (approval?.edit ?? run).by === visit.by && !has('approve') && all.some(({ kind }) => kind === 'approve')
   const emergency = html`<p class="note">
-    If nobody else can be reached, a user with the role ${visit.emergencyRoles.join(' or ')} can approve
-    alone:
+    ${approval?.window ? 'If it cannot wait' : 'If nobody else can be reached'}, a user with the role
+    ${visit.emergencyRoles.join(' or ')} can approve alone:
     <code
       >${argvText(['quorate', 'approve', id, '--ask', String(ask), '--emergency', '--comment', 'REASON'])}</code
     >
@@ -103,7 +103,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
     <p>${how}</p>
     ${approval === undefined && linesHtml(effects)}
     ${choices.length > 0 ? form : waiting.lentTo ? html`<p><a href="${consolePage('', 'live', waiting.lentTo.run)}">Follow the remedy</a></p>` : html`<p class="warn">${whyNone}</p>`}
-    ${needsAnother && visit.emergencyRoles.length > 0 && emergency}
+    ${(needsAnother || approval?.window !== undefined) && visit.emergencyRoles.length > 0 && emergency}
     <details id="details-${key}">
       <summary>Details</summary>
       ${linesHtml([...evidence, ...(approval ? effects : []), ...terms])}

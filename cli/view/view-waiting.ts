@@ -1,7 +1,7 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { linesOf, text, title } from '../../views/run/lines.ts'
-import { type ChoiceView, questionView } from '../../views/run/question.ts'
+import { type ChoiceView, emergencyFlags, questionView } from '../../views/run/question.ts'
 import type { Waiting } from '../../workflows/contract/ports.ts'
 import { shortId } from './short-id.ts'
 import { hanging, plainLine, styled, type ViewOptions } from './terminal.ts'
@@ -19,6 +19,9 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
   const command = (kind: string) =>
     `quorate ${kind} ${shortId(run.id)}${ask === undefined ? '' : ` --ask ${ask}`}`
   const rows = [
+    ...(approval?.window && !waiting.lentTo
+      ? [[`${command('approve')} ${emergencyFlags}`, 'go on now, with emergency access'] as const]
+      : []),
     ...choices.map(
       (choice) => [command(choice.kind), `${choice.effect}${flagsOf(choice, waiting)}`] as const,
     ),

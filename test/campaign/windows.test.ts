@@ -81,6 +81,7 @@ describeHere('windows and freezes', () => {
     await begun(run, step)
     setPolicy(closed)
     expect((await waitingOf(run)).approval?.overrides).toBe('window')
+    expect((await statusOf(run)).view.phase).toBe('paused')
     return run
   }
 
@@ -160,8 +161,6 @@ describeHere('windows and freezes', () => {
       'demo',
       '--input',
       'soak=200ms',
-      '--input',
-      'tryFirst=false',
       '--detach',
       '--json',
     ]

@@ -29,7 +29,9 @@ export const mostRows = 12
 
 export function questionView(waiting: Waiting) {
   const { approval, offers, lentTo, terms = [] } = waiting
-  const choices = lentTo ? [] : offers.map((kind) => choiceOf(waiting, kind))
+  // Emergency access needs a personal key and a reason, which no button has.
+  const plain = offers.filter((kind) => kind !== 'approve' || !approval?.window)
+  const choices = lentTo ? [] : plain.map((kind) => choiceOf(waiting, kind))
   const [title, how] = [titleOf(waiting), lentTo ? lentText(lentTo) : howOf(waiting, choices)]
   return {
     title,
@@ -66,10 +68,12 @@ export function notificationText(waiting: Waiting, waitedMs?: number): string {
 function waitedFor(approval: Approval | undefined): string {
   if (approval === undefined) return 'a decision'
   if (approval.request) return 'a confirmation'
+  if (approval.window) return approval.window.isPause ? 'the next opening' : 'emergency access'
   return approval.answer ? 'an answer' : approval.manual ? 'manual work' : 'an approval'
 }
 
 const memberStopped: RefusalCode = 'member-stopped'
+const hookFailed: RefusalCode = 'hook-failed'
 
 const verdicts = {
   failed: 'failed',
@@ -78,6 +82,7 @@ const verdicts = {
 } as const
 
 function titleOf({ approval, failure: { summary, kind, guard, code } }: Waiting): string {
+  if (approval?.window?.isPause) return withinRows(`Paused before: ${summary}`, 2)
   if (approval) return withinRows(`${approval.overrides === undefined ? '' : 'OVERRIDE: '}${summary}`, 2)
   if (code === memberStopped) return `${withinRows(summary, 2)}: failed`
   return `${withinRows(summary, 2)} ${verdicts[kind]}${guard === undefined ? '' : ` by the guard "${guard}"`}`
@@ -154,7 +159,12 @@ function failureText(waiting: Waiting, rows: number): QuestionText {
   }
 }
 
+/** The flags with which `quorate approve` uses emergency access. */
+export const emergencyFlags = '--emergency --comment REASON'
+
 function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]): string {
+  if (approval?.window?.isPause) return 'No answer is needed.'
+  if (approval?.window) return `Someone with emergency access must approve, with ${emergencyFlags}.`
   const answers = choices.map(({ kind }) => (kind === 'rollback' ? 'roll back' : kind))
   const own = approval ? answers.filter((kind) => kind === consentTo(approval) || kind === 'reject') : answers
   const { people = 1, given = [], typed, answer } = approval ?? {}
@@ -196,6 +206,11 @@ function choiceOf(
     ...(isMemberDown && {
       retry: ['Retry', 'check again'],
       skip: ['Skip the check', 'run the remaining changes with a member down; this can cost quorum'],
+    }),
+    ...(approval?.window && { reject: ['Stop waiting', 'stop waiting; the step fails'] }),
+    ...(failure.code === hookFailed && {
+      retry: ['Retry', 'resume the hook'],
+      skip: ['Skip the hook', 'continue without this hook'],
     }),
     ...(approval?.request && {
       confirm: ['Start', 'start the run under your name'],

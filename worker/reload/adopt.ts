@@ -14,7 +14,7 @@ import { admitsRuns, findEntry, requirePermission } from '../admission/authority
 import { currentExecution } from '../admission/execution.ts'
 import type { LedgerEntry } from '../admission/ledger.ts'
 import type { WorkerParts } from '../parts.ts'
-import { withHooks } from '../start/load-hooks.ts'
+import { addHooks } from '../start/load-hooks.ts'
 import { compileNow, digestOfVersion } from './prepare.ts'
 import { termsOfEdit } from './terms.ts'
 
@@ -30,7 +30,7 @@ export async function adoptReload(request: ReloadAdoption, parts: WorkerParts): 
   // Temporal repeats the activity if its worker dies.
   if (entry?.reloaded?.ask === ask) return
   const compiled = await compileNow(entry?.began?.runbook ?? run.runbook, parts)
-  const { hash } = await withHooks(
+  const { hash } = await addHooks(
     { ...compiled, inputs: loaded.inputs },
     await environment.inventory(),
     parts,

@@ -19,7 +19,7 @@ import { compiledOnce } from '../runbooks/compiled-once.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
 import { refuseSecrets, traitsOf } from '../start/begin-run.ts'
 import { checkStart } from '../start/check-start.ts'
-import { withHooks } from '../start/load-hooks.ts'
+import { addHooks } from '../start/load-hooks.ts'
 import { keptOf } from '../start/load.ts'
 import { carryOver } from './carry-over.ts'
 import { differenceOf, mostChangedLines, type Version } from './difference.ts'
@@ -101,7 +101,7 @@ async function loadAgain(
   const { run, loaded: before } = request
   const { program, hash } = await compileNow(run.runbook, parts)
   const inputs = inputsFor(program, request, inventory)
-  const version = await withHooks({ program, hash, inputs }, inventory, parts)
+  const version = await addHooks({ program, hash, inputs }, inventory, parts)
   const { inventory: read } = keptOf(program, inputs, factsFor(before.inventory, inventory))
   const { inventory: _read, runbookHash: _hash, ...kept } = before
   const after = { ...kept, ...version, ...defined({ inventory: read }) }

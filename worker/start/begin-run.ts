@@ -26,7 +26,7 @@ import { clusterOf } from '../../audit/record/from-run.ts'
 import { checkStart } from './check-start.ts'
 import { readPlanPin, requireSameLock } from './plan-pin.ts'
 import { watchSpecOf } from './watch-spec.ts'
-import { isDisruptive, withHooks } from './load-hooks.ts'
+import { isDisruptive, addHooks } from './load-hooks.ts'
 import { loadFleet } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
 import { recordBeginning, recordPlan } from '../record/put-on-record.ts'
@@ -67,7 +67,7 @@ export async function prepareRun(
   const { runbook, inputs, planId } = request
   const bare = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
   // A host that has returned must be fenced at once.
-  const loaded = starter.isFence ? bare : await withHooks(bare, inventory, parts)
+  const loaded = starter.isFence ? bare : await addHooks(bare, inventory, parts)
   const { windows, freezes } = starter.policy ?? {}
   const hasWindows = (windows ?? freezes) && !starter.isFence && isDisruptive(loaded.program, catalogue)
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}

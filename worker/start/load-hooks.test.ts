@@ -7,7 +7,7 @@ import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import { hooksOf } from '../../dsl/program/hooks.ts'
 import { findCallSite } from '../admission/steps.ts'
 import { ownRunbooks } from '../runbooks/runbooks.ts'
-import { findBrokenHooks, withHooks } from './load-hooks.ts'
+import { findBrokenHooks, addHooks } from './load-hooks.ts'
 import { loadRunbook } from './load.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-hooks-'))
@@ -42,7 +42,7 @@ clusters: { demo: { members: { m1: h1, m2: h2 }, spares: [h3], hooks: ${own} } }
 async function load(runbook: string, inventory: ReturnType<typeof inventoryWith>, given = {}) {
   const inputs = { cluster: 'demo', ...given }
   const bare = await loadRunbook({ runbook, inputs, directories: parts.runbooks, catalogue, inventory })
-  return { bare, ...(await withHooks(bare, inventory, parts)) }
+  return { bare, ...(await addHooks(bare, inventory, parts)) }
 }
 
 const everywhere = '{ beforeRun: plain, beforeMember: plain, afterMember: plain, afterRun: plain }'

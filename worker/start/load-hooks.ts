@@ -32,7 +32,7 @@ export function isDisruptive({ steps }: Pick<Program, 'steps'>, catalogue: Parts
  * Adds the hooks of the run's cluster to its program, so that its hash covers them. A hook that cannot be loaded is
  * kept with the reason, because it must not stop a recovery.
  */
-export async function withHooks<Run extends Pick<Loaded, 'program' | 'inputs' | 'hash'>>(
+export async function addHooks<Run extends Pick<Loaded, 'program' | 'inputs' | 'hash'>>(
   run: Run,
   inventory: Inventory,
   { catalogue, runbooks }: Parts,

@@ -242,7 +242,9 @@ const checkStanding = (request: StandingRequest, options: ActivityOptions) =>
   repeatedAfterOutage(0, async (signal) => {
     const { cluster, key } = request.run
     await options.gate.clusters(cluster === undefined ? [] : [cluster], key)
-    return observeStanding(await observingContext(request.run, options, signal), request)
+    const { run, windowsFor: hosts } = request
+    const seen = await observeStanding(await observingContext(run, options, signal), request)
+    return { ...seen, whyClosed: hosts && (await findClosure({ run, hosts }, options))?.why }
   })
 
 /** Runs checks, and repeats all of them after an outage of the audit log. */

@@ -14,7 +14,7 @@ import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-t
 import type { DownMember } from '../../dsl/inventory/down-members.ts'
 import type { Observed, ObserveRequest, WatchSpec, WatchState } from '../../dsl/inventory/watched-members.ts'
 import type { Program } from '../../dsl/program/program.ts'
-import type { HookState, ProcessPorts, WindowFacts } from './change-process.ts'
+import type { Assessment, SeenCluster, SeenMember, SeeRequest } from '../../dsl/inventory/seen-members.ts'
 import type { Person } from '../../dsl/policy/person.ts'
 
 /**
@@ -98,6 +98,67 @@ export interface WatchPorts {
   observe(request: ObserveRequest, summary: string, ignoresCancel: boolean): Promise<Observed>
   /** Publishes the watched members that are down. */
   show(down: readonly DownMember[]): void
+}
+
+/** What the executor must know about a run to decide whether a closed window holds its step back. */
+export interface WindowFacts {
+  /** Set if the diagnosis recommended the runbook before the run had changed anything. */
+  readonly isRepair?: boolean
+  /** The hosts and members of the latest disruption. The work on them is finished first. */
+  readonly continues?: readonly string[]
+}
+
+export interface ProcessPorts {
+  /** True if the policy had windows or freezes when this disruptive run started. */
+  readonly hasWindows: boolean
+  /** True if a closed window makes the run wait before its first change, instead of refusing it. */
+  readonly waitsAtStart: boolean
+  /** The requester's reason, or "". */
+  readonly reason: string
+  /** Returns null if the change has already been made. Throws `StepFailure` if it would be refused. */
+  assess(call: ActionCall): Promise<Assessment | null>
+  /** Throws `StepFailure` if there is no observation at all. */
+  observe(request: SeeRequest): Promise<SeenCluster>
+  /** The members as the run last saw them. */
+  lastSeen(): readonly SeenMember[] | undefined
+}
+
+/** A member that is due its `afterMember` hooks once it is healthy. */
+export interface OutOfService {
+  readonly member: string
+  readonly host: string
+  readonly wasHealthy: boolean
+  /** Set once its `beforeMember` hooks are over: the number of remedies that the run had had by then. */
+  readonly readyAt?: number
+  readonly outputs: Values
+}
+
+/** The lines of a hook among those of the run. The anchor is the path of a step, or "" for the end. */
+export interface HookLines {
+  readonly side: 'before' | 'after'
+  readonly anchor: string
+  readonly views: readonly StepView[]
+}
+
+/** A hook that has begun, in a series of hooks that has not finished. */
+export interface HookProgress {
+  readonly path: string
+  readonly state?: RunState
+  /** Set once it has finished or was skipped. */
+  readonly outputs?: Values
+}
+
+export interface HookState {
+  /** Set from the first change on. Lists the members that are known to be in service, as `NAME@HOST`. */
+  readonly inService?: readonly string[]
+  /** Set once the `beforeRun` hooks are over, or were left out. */
+  readonly outputs?: Values
+  readonly wasDown?: true
+  readonly out: readonly OutOfService[]
+  readonly open: Readonly<Record<string, HookProgress>>
+  /** By the hook's path, oldest first. */
+  readonly lines: Readonly<Record<string, HookLines>>
+  readonly warnings: readonly string[]
 }
 
 /** A policy's requirements for the approvals of a run. */

@@ -59,6 +59,8 @@ function withheld(name: UpdateName, run: RunSituation): string | undefined {
   if (name === 'pause' && run.cancelRequested)
     return 'the run is being cancelled and will stop before its next step'
   if (name === 'pause') return run.paused ? 'the run is already paused' : undefined
+  if (name === 'resume' && !run.paused && run.waiting?.approval?.window)
+    return 'the run continues by itself when the policy allows changes; only emergency access lets it go on sooner'
   if (name === 'resume')
     return run.paused ? undefined : `the run is not paused: it is ${phaseWords(run.phase)}`
   if (!run.waiting && run.phase === 'waiting') return 'the question has just been answered'

@@ -168,11 +168,14 @@ export function decidersOf(
 ): NonNullable<Waiting['deciders']> {
   const approvers = (approval?.given ?? []).map(({ by }) => by)
   const barred = approval && needsAnother(approval, policy) ? [requester, ...approvers] : approvers
-  const of = (kind: DecisionKind): Deciders => ({
-    among: rolesNeeded(kind, policy, approval).map((roles) => peopleOf(roles, policy)),
-    ...(policy?.groups && { roles: rolesNeeded(kind, policy, approval) }),
-    except: kind === 'approve' ? barred : [],
-  })
+  const of = (kind: DecisionKind): Deciders =>
+    kind === 'approve' && approval?.window
+      ? { among: [[]], except: [] }
+      : {
+          among: rolesNeeded(kind, policy, approval).map((roles) => peopleOf(roles, policy)),
+          ...(policy?.groups && { roles: rolesNeeded(kind, policy, approval) }),
+          except: kind === 'approve' ? barred : [],
+        }
   const all = offers.map((kind) => [kind, of(kind)] as const)
   return Object.fromEntries(all.filter(([, { among, except }]) => among.length + except.length > 0))
 }

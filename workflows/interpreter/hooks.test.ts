@@ -57,7 +57,7 @@ async function play(steps: string, { down = [], fails = {}, decide = [], cuts, c
   const failing = new Map(Object.entries(fails))
   const calls: ActionCall[] = []
   const log: string[] = []
-  let [cutAfter, isClosed, asked] = [0, false, 0]
+  let [cutAfter, isClosed, asked] = [0, closesAfter === '', 0]
   const world = new ScriptedWorld({
     at: () => (cuts && log.length > cutAfter && (cutAfter = log.length) ? 'cut' : 'go'),
     decide: () => decide[asked - 1] as DecisionKind,
@@ -115,9 +115,13 @@ async function play(steps: string, { down = [], fails = {}, decide = [], cuts, c
     },
     process: {
       hasWindows: true,
+      waitsAtStart: closesAfter === '',
       reason: 'why',
       assess: async (call) => ({ ...standing(), ...(guard(call) && { target: guard(call) as string }) }),
-      observe: async () => standing(),
+      observe: async ({ windowsFor }) => ({
+        ...standing(),
+        ...(windowsFor && isClosed && { whyClosed: 'No.' }),
+      }),
       lastSeen: () => undefined,
     },
   }
@@ -251,6 +255,12 @@ const stories: [name: string, steps: string, story: Story, log: string][] = [
     { closesAfter: 'prepare', decide: ['approve'] },
     `${open}, prepare, ?approval, ${one}, ${two}, close T-1 done`,
   ],
+  ...(['approve', 'opens'] as const).map((decision): (typeof stories)[number] => [
+    `a run that waits before its first change: ${decision}`,
+    `${command('prepare')}, ${loop(cycle())}`,
+    { closesAfter: '', decide: [decision] },
+    `?approval, ${open}, prepare, ${one}, ${two}, close T-1 done`,
+  ]),
   [
     'a rollback during a pause',
     loop(cycle()),

@@ -19,7 +19,7 @@ export async function callWithOverrides(at: CallAt): Promise<Json> {
   const { run, direction, call } = at
   const overrides: Override[] = []
   const isChange = run.program.actions[call.action]?.effect !== 'read'
-  const examined = isChange && examineForWindows(run, call)
+  const examined = isChange && examineForWindows(at)
   if (examined) await examined
   for (;;) {
     const overridden = overrides.length === 0 ? call : { ...call, overrides: [...overrides] }

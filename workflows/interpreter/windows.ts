@@ -1,25 +1,41 @@
 import { hostsNamedBy } from '../../dsl/inventory/lock-rules.ts'
 import { longestWaitMs } from '../../dsl/program/program.ts'
 import { subjectNames } from '../../dsl/program/subject-names.ts'
-import type { ProcessPorts } from '../contract/change-process.ts'
-import type { ActionCall, Approval, Override } from '../contract/ports.ts'
+import type { ActionCall, Approval, Override, ProcessPorts } from '../contract/ports.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure, WindowChanged } from './failure.ts'
 import type { CallAt, Run } from './run.ts'
 
 /** What a run does about the policy's maintenance windows and freezes. The executor decides which steps they hold. */
 
-/** Finds out whether the run is a repair. Its own changes can cause urgent findings, so this comes before the first. */
-export function examineForWindows(run: Run, call: ActionCall): Promise<void> | undefined {
-  const { memory, ports } = run
-  if (!ports.process?.hasWindows || memory.windows?.isRepair !== undefined) return undefined
-  const keep = (isRepair = false) => void (memory.windows = { ...memory.windows, isRepair })
-  if (looksDown(ports.process, call)) return keep(true)
-  return ports.process.observe({ diagnose: true }).then(
-    ({ isRecommended }) => keep(isRecommended),
-    (error: unknown) => (error instanceof StepFailure ? keep() : Promise.reject(error)),
-  )
+/**
+ * Finds out whether the run is a repair. Its own changes can cause urgent findings, so this comes before the first. A
+ * run that a closed window has not refused waits here, before it prepares anything.
+ */
+export function examineForWindows(at: CallAt): Promise<void> | undefined {
+  const { memory, ports } = at.run
+  return ports.process?.hasWindows && memory.windows?.isRepair === undefined
+    ? examine(at, ports.process)
+    : undefined
 }
+
+async function examine(at: CallAt, ports: ProcessPorts): Promise<void> {
+  const { run, call, direction } = at
+  const keep = (isRepair = false) => void (run.memory.windows = { ...run.memory.windows, isRepair })
+  if (looksDown(ports, call)) return keep(true)
+  const waits = ports.waitsAtStart && !direction.undo && !direction.ignoresCancel
+  for (;;) {
+    const seen = await ports
+      .observe({ diagnose: true, ...(waits && { windowsFor: hostsNamedBy(call.with) }) })
+      .catch((error: unknown) => (error instanceof StepFailure ? undefined : Promise.reject(error)))
+    const isHealthy = seen?.isRecommended !== true && seen?.members.every(({ healthy }) => healthy)
+    if (!isHealthy || seen?.whyClosed === undefined || isOverridden(run)) return keep(seen?.isRecommended)
+    await pauseForWindow(at, seen.whyClosed)
+    if (isOverridden(run)) return keep()
+  }
+}
+
+const isOverridden = ({ memory }: Run): boolean => memory.overrides.some(({ guard }) => guard === 'window')
 
 /**
  * Judges by what the run has already seen, because asking dead hosts again would delay their recovery. A restore can
@@ -54,17 +70,16 @@ export function noteDisruption({ ports, program, memory }: Run, call: ActionCall
 export async function pauseForWindow(at: CallAt, why: string): Promise<void> {
   const { run, direction, context, call } = at
   const { memory, outline } = run
-  const isOverridden = () => memory.overrides.some(({ guard }) => guard === 'window')
   try {
     const question = questionOf(
       call,
       why,
       run.override?.guards.includes('window') ? run.override.reason : undefined,
     )
-    const shared = { isAnswered: isOverridden, approved: () => undefined }
+    const shared = { isAnswered: () => isOverridden(run), approved: () => undefined }
     const { by, reason: comment } = await direction.ask(at, call.summary, question, shared)
     const override = { guard: 'window', by, comment, reason: run.override?.reason ?? comment }
-    if (!isOverridden())
+    if (!isOverridden(run))
       memory.keepOverride({
         ...override,
         step: call.step,

@@ -16,7 +16,7 @@ import type { RunResult } from '../contract/run-api.ts'
 import { phaseWords } from '../decisions/offers.ts'
 import { asEndFailure } from './end-failure.ts'
 import type { RunSession } from './run-session.ts'
-import { questionView, notificationText } from '../../views/run/question.ts'
+import { emergencyFlags, questionView, notificationText } from '../../views/run/question.ts'
 import { hasChange } from '../contract/old-histories.ts'
 
 /** Schedules a notification. `summary` labels its row in the Temporal UI timeline. */
@@ -88,6 +88,10 @@ export async function announceWaits(
           `notify: ${event}`,
         )
     }
+    if (approval?.window?.isPause) {
+      await announcePause(session, waiting)
+      continue
+    }
     const isOver = (): boolean => session.waiting?.ask !== ask || session.cancelRequested
     const summary = rowText(
       `WAITING FOR ${questionView(waiting).waitsFor.toUpperCase()}: ${failure.summary}. See User Metadata.`,
@@ -110,13 +114,27 @@ export async function announceWaits(
   }
 }
 
+/** A pause for a maintenance window needs nobody, so it neither pages nor reminds. */
+async function announcePause(session: RunSession, { ask, approval, failure }: Waiting): Promise<void> {
+  if (session.loaded?.announces?.events.includes('step')) {
+    const text = `${nameOf(session)}: ${approval?.message}`
+    session.announcing++
+    void announce(session, { name: `ask/${ask}/paused`, step: failure.step, text }, 'notify: paused').finally(
+      () => session.announcing--,
+    )
+  }
+  await condition(() => session.waiting?.ask !== ask)
+}
+
 function waitText(session: RunSession, waiting: Waiting, waitedMs?: number): string {
   const { how, choices } = questionView(waiting)
   const { identity, startedBy, loaded } = session
+  const command = `quorate ${waiting.approval?.window ? 'approve' : choices[0]?.kind} ${identity.id} --ask ${waiting.ask}`
+  const inConsole = loaded?.consoleUrl === undefined ? '' : `${loaded.consoleUrl} or `
   return [
     `${nameOf(session)} ${notificationText(waiting, waitedMs)}`,
     `${how} Started by ${identityText(startedBy)}.`,
-    `To answer: ${loaded?.consoleUrl === undefined ? '' : `${loaded.consoleUrl} or `}quorate ${choices[0]?.kind} ${identity.id} --ask ${waiting.ask}`,
+    `To answer: ${waiting.approval?.window ? `${command} ${emergencyFlags}` : inConsole + command}`,
   ].join('\n')
 }
 

@@ -5,7 +5,7 @@ import type { PreflightRequest } from '../contract/preflight.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 import { stepFailure } from './activity-failure.ts'
 import { canBeHandedOver } from './history.ts'
-import { memoOf } from './run-memo.ts'
+import { waitsAtStart } from './process-activities.ts'
 
 const summary = 'check all preconditions'
 
@@ -14,10 +14,7 @@ export async function runPreflight(
   { program, inputs, by, inventory, lock, heartbeatTimeoutMs, hasWindows, windowsAtMs }: LoadedRun,
   progress: Pick<PreflightRequest, 'run' | 'startedAt' | 'ended' | 'optionalToo'>,
 ): Promise<readonly UnmetPrecondition[]> {
-  // An emergency asks at its first disruption. A fleet that is under way pauses there.
-  const { override = [], fleetHasBegun } = memoOf()
-  const isExempt = fleetHasBegun ?? [override].flat().includes('window')
-  const windows = hasWindows && !isExempt ? { atMs: windowsAtMs } : undefined
+  const windows = hasWindows && !waitsAtStart() ? { atMs: windowsAtMs } : undefined
   const request: PreflightRequest = { ...progress, program, inputs, by, inventory, lock, windows }
   // Without the outputs, the worker repeats the reads.
   const sent = canBeHandedOver(request) ? request : { ...request, ended: {} }

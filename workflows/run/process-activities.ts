@@ -6,18 +6,20 @@ import {
   scheduleActivity,
 } from '@temporalio/workflow'
 import { auditWaitMs } from '../../dsl/util/outage.ts'
-import type {
-  Assessment,
-  AssessRequest,
-  Standing,
-  StandingRequest,
-  WindowRequest,
-} from '../contract/change-process.ts'
+import type { Assessment, SeenCluster } from '../../dsl/inventory/seen-members.ts'
+import type { AssessRequest, StandingRequest, WindowRequest } from '../contract/change-process.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import { actionErrorTypes, stepFailure } from './activity-failure.ts'
 import { rowText } from './announce.ts'
+import { memoOf } from './run-memo.ts'
 
 /** The activities behind hooks, maintenance windows and freezes. None of them changes anything. */
+
+/** A closed window refuses neither an emergency, which asks, nor a fleet that is under way, which pauses. */
+export function waitsAtStart(): boolean {
+  const { override = [], fleetHasBegun } = memoOf()
+  return fleetHasBegun ?? [override].flat().includes('window')
+}
 
 const retry = {
   initialInterval: 200,
@@ -56,7 +58,7 @@ export const runAssessment = (asked: AssessRequest, heartbeatMs: number) =>
   )
 
 export const runStanding = (request: StandingRequest, heartbeatMs: number) =>
-  check<Standing>('quorate.standing', request, 'check which members are healthy', heartbeatMs)
+  check<SeenCluster>('quorate.standing', request, 'check which members are healthy', heartbeatMs)
 
 /** Starts to watch a closed window. `isOver` becomes true when the step should be tried again. */
 export function watchWindow(request: WindowRequest, heartbeatTimeout: number) {

@@ -121,7 +121,7 @@ export class RunSession implements Decidable {
 
   get phase(): RunPhase {
     if (this.#queuedBehind) return 'queued'
-    if (this.#stopped && !this.#view.waiting) return 'paused'
+    if (this.#view.waiting ? this.#view.waiting.approval?.window?.isPause : this.#stopped) return 'paused'
     return this.#view.phase
   }
 

@@ -38,7 +38,7 @@ import { runObservation } from './observe-activity.ts'
 import { pacer } from './pace.ts'
 import { policyPorts } from './policy-ports.ts'
 import { runCommandCheck, runPreflight } from './preflight-activity.ts'
-import { runAssessment, runStanding, watchWindow } from './process-activities.ts'
+import { runAssessment, runStanding, waitsAtStart, watchWindow } from './process-activities.ts'
 import { recordReload } from './reload-activities.ts'
 import { memoOf } from './run-memo.ts'
 import type { RunSession } from './run-session.ts'
@@ -105,6 +105,7 @@ export class TemporalPorts implements Ports {
     }
     this.process = (loaded.hasWindows ?? loaded.program.hooks) && {
       hasWindows: loaded.hasWindows === true,
+      waitsAtStart: waitsAtStart(),
       reason: memoOf().reason ?? '',
       assess: (call) =>
         this.#counted(() =>

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import { standingUnder } from '../../../dsl/inventory/safety-rule.ts'
-import type { Standing, StandingRequest } from '../../../workflows/contract/change-process.ts'
+import type { SeenCluster, SeeRequest } from '../../../dsl/inventory/seen-members.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import type { ActionContext, PreparedAction } from '../action/action.ts'
 
 /** Observes the members of the run's cluster. One that cannot be queried is neither healthy nor known to serve. */
 export async function observeStanding(
   context: ActionContext,
-  { diagnose, awaited }: Omit<StandingRequest, 'run'> = {},
-): Promise<Standing> {
+  { diagnose, awaited }: SeeRequest = {},
+): Promise<SeenCluster> {
   const { cluster } = context.run
   if (cluster === undefined) return { members: [], isDown: false }
   for (const startMs = performance.now(); ; await sleep(250, undefined, { signal: context.signal })) {
@@ -23,7 +23,7 @@ export async function observeStanding(
   }
 }
 
-async function observeOnce(context: ActionContext, cluster: string): Promise<Standing> {
+async function observeOnce(context: ActionContext, cluster: string): Promise<SeenCluster> {
   const statuses = await context.members(cluster)
   const members = Object.entries(clusterNamed(context.inventory, cluster).members).map(([name, host]) => {
     // During a move, the member serves on a host that the inventory does not have for it yet.
