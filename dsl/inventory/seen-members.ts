@@ -4,7 +4,7 @@ import type { MemberStatus } from './member-status.ts'
 
 export type SeenMember = Pick<MemberStatus, 'name' | 'host' | 'healthy' | 'serves'>
 
-export interface SeenCluster {
+export interface MembersSeen {
   /** The members in the inventory. */
   readonly members: readonly SeenMember[]
   /** True if too few members are known to serve. */
@@ -23,7 +23,7 @@ export interface SeeRequest {
   readonly awaited?: { readonly members: readonly string[]; readonly patienceMs: number }
 }
 
-export interface Assessment extends SeenCluster {
+export interface Assessment extends MembersSeen {
   /** The member that the change would take out of service. */
   readonly target?: string
 }

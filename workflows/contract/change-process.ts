@@ -3,7 +3,7 @@ import type { ActionRequest, RunIdentity } from './ports.ts'
 
 /** The activities for a team's change process: hooks, maintenance windows and freezes. Types only. */
 
-/** Input of the `quorate.standing` activity, which returns a `SeenCluster`. */
+/** Input of the `quorate.standing` activity, which returns a `MembersSeen`. */
 export interface StandingRequest extends SeeRequest {
   readonly run: RunIdentity
 }

@@ -14,7 +14,7 @@ import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-t
 import type { DownMember } from '../../dsl/inventory/down-members.ts'
 import type { Observed, ObserveRequest, WatchSpec, WatchState } from '../../dsl/inventory/watched-members.ts'
 import type { Program } from '../../dsl/program/program.ts'
-import type { Assessment, SeenCluster, SeenMember, SeeRequest } from '../../dsl/inventory/seen-members.ts'
+import type { Assessment, MembersSeen, SeenMember, SeeRequest } from '../../dsl/inventory/seen-members.ts'
 import type { Person } from '../../dsl/policy/person.ts'
 
 /**
@@ -118,7 +118,7 @@ export interface ProcessPorts {
   /** Returns null if the change has already been made. Throws `StepFailure` if it would be refused. */
   assess(call: ActionCall): Promise<Assessment | null>
   /** Throws `StepFailure` if there is no observation at all. */
-  observe(request: SeeRequest): Promise<SeenCluster>
+  observe(request: SeeRequest): Promise<MembersSeen>
   /** The members as the run last saw them. */
   lastSeen(): readonly SeenMember[] | undefined
 }

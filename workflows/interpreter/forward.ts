@@ -241,7 +241,7 @@ export class Forward implements Direction {
     const askOnce = async (question: SharedQuestion): Promise<Decision> => {
       if (question.isAnswered()) return { kind: 'approve', by: '', reason: '' }
       const decision = await ask()
-      if (decision.kind === 'approve') question.approved()
+      if (decision.kind === 'approve') question.approved(decision)
       return decision
     }
     const decision = await this.#whileOthersWait(failed, shared ? () => askOnce(shared) : ask, endsRun)

@@ -283,6 +283,12 @@ test('a hook of a healthy cluster cannot be skipped, even if the step can', asyn
   ])
 })
 
+test('parallel branches share one approval of an emergency', async () => {
+  const steps = `{ parallel: [${command('a')}, ${command('a')}] }, ${stop('h9')}`
+  const { log } = await play(steps, { closesAfter: '', decide: ['approve'] })
+  expect(log).toBe(`?approval, ${open}, a, a, stop h9, close T-1 done`)
+})
+
 test('parallel branches share one hook before the run, and one decision about it', async () => {
   const steps = `{ parallel: [${command('a')}, ${command('a')}, ${command('a')}] }, ${stop('h9')}`
   const { log } = await play(steps, { fails: { open: 1 }, decide: ['retry'] })

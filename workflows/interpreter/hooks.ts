@@ -3,7 +3,7 @@ import type { HookEvent } from '../../dsl/program/program.ts'
 import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import type { Json } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
-import type { Assessment, SeenMember, SeenCluster, SeeRequest } from '../../dsl/inventory/seen-members.ts'
+import type { Assessment, SeenMember, MembersSeen, SeeRequest } from '../../dsl/inventory/seen-members.ts'
 import type { HookLines, OutOfService, ProcessPorts } from '../contract/ports.ts'
 import { refused, StepFailure } from './failure.ts'
 import { type HookFailure, HookSeries, type Occasion } from './hook-series.ts'
@@ -33,7 +33,7 @@ export class RunHooks implements Hooks {
   /** The members whose disruption is in progress. */
   readonly #busy: string[] = []
   /** The last observation after the steps. */
-  #atEnd: SeenCluster | undefined
+  #atEnd: MembersSeen | undefined
   #queue: Promise<unknown> = Promise.resolve()
 
   constructor(run: Run, ports: ProcessPorts, initial: InitialValues) {
@@ -140,7 +140,7 @@ export class RunHooks implements Hooks {
     })
   }
 
-  async #begin({ members, isDown }: SeenCluster, place: Place): Promise<void> {
+  async #begin({ members, isDown }: MembersSeen, place: Place): Promise<void> {
     const series = this.#series
     if (series.state.inService === undefined)
       series.keep({ inService: isDown ? [] : members.filter(isServing).map(addressOf) })
@@ -165,7 +165,7 @@ export class RunHooks implements Hooks {
   }
 
   /** Runs the hooks for the members that are healthy again, and for those that have come into service. */
-  async #return({ members }: SeenCluster, place: Place, except?: string): Promise<void> {
+  async #return({ members }: MembersSeen, place: Place, except?: string): Promise<void> {
     const series = this.#series
     const isListed = (name: string) => members.some((one) => one.name === name)
     for (const now of members) {
@@ -192,7 +192,7 @@ export class RunHooks implements Hooks {
     }
   }
 
-  async #observeAtEnd(isPatient: boolean): Promise<SeenCluster | undefined> {
+  async #observeAtEnd(isPatient: boolean): Promise<MembersSeen | undefined> {
     const { out, inService } = this.#series.state
     if (inService === undefined) return undefined
     const members = out.filter(({ wasHealthy }) => wasHealthy).map(({ member }) => member)
@@ -204,7 +204,7 @@ export class RunHooks implements Hooks {
     return standing
   }
 
-  async #tryToObserve(request: SeeRequest): Promise<SeenCluster | undefined> {
+  async #tryToObserve(request: SeeRequest): Promise<MembersSeen | undefined> {
     return this.#ports.observe(request).catch(unlessFailure)
   }
 

@@ -124,7 +124,7 @@ export interface Direction {
  */
 export interface SharedQuestion {
   isAnswered(): boolean
-  approved(): void
+  approved(decision: Decision): void
 }
 
 /** An action call, with the step and the run that make it. */

@@ -1,4 +1,6 @@
 import { hostsNamedBy } from '../../dsl/inventory/lock-rules.ts'
+import type { MembersSeen } from '../../dsl/inventory/seen-members.ts'
+import { defined } from '../../dsl/util/json.ts'
 import { longestWaitMs } from '../../dsl/program/program.ts'
 import { subjectNames } from '../../dsl/program/subject-names.ts'
 import type { ActionCall, Approval, Override, ProcessPorts } from '../contract/ports.ts'
@@ -25,14 +27,26 @@ async function examine(at: CallAt, ports: ProcessPorts): Promise<void> {
   if (looksDown(ports, call)) return keep(true)
   const waits = ports.waitsAtStart && !direction.undo && !direction.ignoresCancel
   for (;;) {
-    const seen = await ports
-      .observe({ diagnose: true, ...(waits && { windowsFor: hostsNamedBy(call.with) }) })
-      .catch((error: unknown) => (error instanceof StepFailure ? undefined : Promise.reject(error)))
+    const seen = await diagnose(ports, waits ? hostsNamedBy(call.with) : undefined)
     const isHealthy = seen?.isRecommended !== true && seen?.members.every(({ healthy }) => healthy)
     if (!isHealthy || seen?.whyClosed === undefined || isOverridden(run)) return keep(seen?.isRecommended)
     await pauseForWindow(at, seen.whyClosed)
     if (isOverridden(run)) return keep()
   }
+}
+
+/** The diagnosis in progress, which parallel branches share. */
+const diagnoses = new WeakMap<ProcessPorts, Promise<MembersSeen | undefined>>()
+
+function diagnose(ports: ProcessPorts, windowsFor: readonly string[] | undefined) {
+  const diagnosis =
+    diagnoses.get(ports) ??
+    ports
+      .observe({ diagnose: true, ...defined({ windowsFor }) })
+      .catch((error: unknown) => (error instanceof StepFailure ? undefined : Promise.reject(error)))
+      .finally(() => diagnoses.delete(ports))
+  diagnoses.set(ports, diagnosis)
+  return diagnosis
 }
 
 const isOverridden = ({ memory }: Run): boolean => memory.overrides.some(({ guard }) => guard === 'window')
@@ -76,17 +90,14 @@ export async function pauseForWindow(at: CallAt, why: string): Promise<void> {
       why,
       run.override?.guards.includes('window') ? run.override.reason : undefined,
     )
-    const shared = { isAnswered: () => isOverridden(run), approved: () => undefined }
-    const { by, reason: comment } = await direction.ask(at, call.summary, question, shared)
-    const override = { guard: 'window', by, comment, reason: run.override?.reason ?? comment }
-    if (!isOverridden(run))
-      memory.keepOverride({
-        ...override,
-        step: call.step,
-        summary: call.summary,
-        refusal: why,
-        atMs: run.ports.now(),
-      })
+    await direction.ask(at, call.summary, question, {
+      isAnswered: () => isOverridden(run),
+      approved({ by, reason: comment }) {
+        const { step, summary } = call
+        const override = { guard: 'window', by, comment, reason: run.override?.reason ?? comment }
+        memory.keepOverride({ ...override, step, summary, refusal: why, atMs: run.ports.now() })
+      },
+    })
   } catch (error) {
     if (!(error instanceof WindowChanged)) throw error
   }

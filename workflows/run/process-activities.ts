@@ -6,7 +6,7 @@ import {
   scheduleActivity,
 } from '@temporalio/workflow'
 import { auditWaitMs } from '../../dsl/util/outage.ts'
-import type { Assessment, SeenCluster } from '../../dsl/inventory/seen-members.ts'
+import type { Assessment, MembersSeen } from '../../dsl/inventory/seen-members.ts'
 import type { AssessRequest, StandingRequest, WindowRequest } from '../contract/change-process.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import { actionErrorTypes, stepFailure } from './activity-failure.ts'
@@ -58,7 +58,7 @@ export const runAssessment = (asked: AssessRequest, heartbeatMs: number) =>
   )
 
 export const runStanding = (request: StandingRequest, heartbeatMs: number) =>
-  check<SeenCluster>('quorate.standing', request, 'check which members are healthy', heartbeatMs)
+  check<MembersSeen>('quorate.standing', request, 'check which members are healthy', heartbeatMs)
 
 /** Starts to watch a closed window. `isOver` becomes true when the step should be tried again. */
 export function watchWindow(request: WindowRequest, heartbeatTimeout: number) {

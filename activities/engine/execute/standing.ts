@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import { standingUnder } from '../../../dsl/inventory/safety-rule.ts'
-import type { SeenCluster, SeeRequest } from '../../../dsl/inventory/seen-members.ts'
+import type { MembersSeen, SeeRequest } from '../../../dsl/inventory/seen-members.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import type { ActionContext, PreparedAction } from '../action/action.ts'
 
@@ -9,7 +9,7 @@ import type { ActionContext, PreparedAction } from '../action/action.ts'
 export async function observeStanding(
   context: ActionContext,
   { diagnose, awaited }: SeeRequest = {},
-): Promise<SeenCluster> {
+): Promise<MembersSeen> {
   const { cluster } = context.run
   if (cluster === undefined) return { members: [], isDown: false }
   for (const startMs = performance.now(); ; await sleep(250, undefined, { signal: context.signal })) {
@@ -23,7 +23,7 @@ export async function observeStanding(
   }
 }
 
-async function observeOnce(context: ActionContext, cluster: string): Promise<SeenCluster> {
+async function observeOnce(context: ActionContext, cluster: string): Promise<MembersSeen> {
   const statuses = await context.members(cluster)
   const members = Object.entries(clusterNamed(context.inventory, cluster).members).map(([name, host]) => {
     // During a move, the member serves on a host that the inventory does not have for it yet.
