@@ -51,6 +51,7 @@ steps:
       consequences:
         - { if: steps.before.voters == 1, kind: problem, text: '${{ inputs.cluster }} has only one member.' }
         - kind: change
+          code: version-${{ inputs.version }} # The order follows the leader. A scheduled run must not ask about that again.
           text: >-
             etcd ${{ steps.before.version }} -> ${{ inputs.version }}, restarting
             ${{ steps.plan.order.map(m, m.name).join(', ') }} in turn.
