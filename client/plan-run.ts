@@ -31,7 +31,7 @@ export async function startPlan(
   connection: TemporalConnection,
   { runbook, inputs, cluster, by, reason, via, at }: PlanOptions,
 ) {
-  requireStartTime(at)
+  requireStartTime(at, '')
   await requireWorker(connection)
   const request: PlanRequest = { runbook, inputs }
   const id = newRunId(`plan-${runbook}`, cluster)

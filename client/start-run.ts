@@ -42,11 +42,11 @@ export interface StartRequest {
 }
 
 /** Throws `Rejected` if a time is given, and a run cannot be scheduled for it. */
-export function requireStartTime(at: string | undefined): void {
+export function requireStartTime(at: string | undefined, outcome = ' Nothing was started.'): void {
   try {
     if (at !== undefined) parseStartTime(at, Date.now())
   } catch (error) {
-    throw new Rejected(`${messageOf(error)} Nothing was started.`)
+    throw new Rejected(`${messageOf(error)}${outcome}`)
   }
 }
 

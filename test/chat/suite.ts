@@ -129,17 +129,15 @@ export function chatSuite(
       expect(text).not.toContain('is not enrolled')
     })
 
-    campaignTest('a run is scheduled, approved, listed with its time and cancelled', async () => {
+    campaignTest('a run is scheduled, listed with its time and cancelled', async () => {
       const day = new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 10)
       await answerTo(ada, 'run ask-only on demo note=later at tonight', /is not a date and time/)
       const words = `run ask-only on demo note=later at ${day} 12:00 Asia/Tokyo`
       const plan = await answerTo(ada, words, /Run this plan at .* Asia\/Tokyo\?/)
       const after = await idsOf(stage)
       await ada?.choose(plan.id, 'yes')
-      await heardFrom(stage, /is scheduled for.*About later: go on\?/s, { after })
+      await heardFrom(stage, /holds no lock until then.*may still ask about “agree”/s, { after })
       const [run = ''] = await openRuns()
-      await answerTo(grace, `approve ${run}`, /Accepted: approve/)
-      await heardFrom(stage, /holds no lock until then/, { after })
       await answerTo(ada, 'runs on demo', new RegExp(`scheduled for ${day} 03:00Z`))
       await answerTo(ada, `cancel ${run}`, /before it started/)
     })

@@ -203,7 +203,7 @@ steps:
   test('a form leads to a plan and a run, without script and by keyboard, and values stay as they are', async () => {
     const page = await logIn('ada', '/runbooks/asks', { ...phone, javaScriptEnabled: false })
     await page.getByLabel('member').selectOption({ label: 'etcd-2 (on h2)' })
-    await page.getByLabel('time').fill('2027-03-01T02:00:30')
+    await page.getByLabel('time (UTC)').fill('2027-03-01T02:00:30')
     await page.getByText('More inputs').press('Enter')
     await page.getByLabel('h3 (runs etcd-3)').press('Space')
     await button(page, 'Plan').press('Enter')

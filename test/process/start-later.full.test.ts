@@ -227,6 +227,38 @@ campaignTest('freezes are judged at the time of the run, and again at its start'
   expect(await failureMessage(run)).toContain('sale')
 })
 
+campaignTest('a run without a cluster keeps its hosts and inputs', async () => {
+  const inputs = '{ hosts: { type: hosts }, soak: { type: duration }, size: { type: bytes } }'
+  const each = `{ forEach: inputs.hosts, as: one, steps: [${says('one').replace('h1', "'${{ one }}'")}] }`
+  const text = `runbook: 1\nname: each\ntitle: each\ninputs: ${inputs}\nsteps: [${asks}, ${each}]\n`
+  writeFileSync(join(runbooks, 'each.yaml'), text)
+  const given = ['-i', 'hosts=h*', '-i', 'soak=3s', '-i', 'size=2MiB']
+  const { out } = await quorate('ada', 'run', 'each', ...given, '--at', inSeconds(0), '--detach', '--json')
+  const run = runWithId(world.connection, (JSON.parse(out) as { id: string }).id)
+  await approve(run, 1)
+  await untilEnded(run)
+  expect(textOf(trace)).toBe('one\none\none\n')
+})
+
+campaignTest('a hook that was added after the approval is a change', async () => {
+  const run = await heldAtItsTime('etcd-rolling-restart')
+  const inventory = readFileSync(world.lab.inventory, 'utf8')
+  write('drain', says('drained'))
+  try {
+    writeFileSync(
+      world.lab.inventory,
+      inventory.replace(/^( +)members:/m, '$1hooks: { beforeRun: [drain] }\n$&'),
+    )
+    await quorate('ada', 'resume', run.id)
+    expect(await question(run, 2)).toMatch(/a hook .* has changed.*Hooks: drain before the run/)
+    await approve(run, 2)
+    await until('the hook', () => textOf(trace) === 'drained\n')
+    await untilEnded(run)
+  } finally {
+    writeFileSync(world.lab.inventory, inventory)
+  }
+})
+
 campaignTest('a run starts once a worker is back', async () => {
   const at = inSeconds(10)
   const run = await schedule('touch', at)

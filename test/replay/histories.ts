@@ -2,6 +2,8 @@ import { until } from '../support/until.ts'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
+import { toStoredJson } from '../../audit/record/from-run.ts'
+import { mapIn } from '../../dsl/util/json.ts'
 import { always, approve, ask, assert, call, forEach, gate, group, manual, notify, parallel, program, rescuedBy, set, template, undoneBy, uses, wait, waitForWindow } from './build.ts'
 import { historyFromJson } from './history-json.ts'
 import { failing, oneMember, type TemporalWorld, untilStatus, untilWaiting } from './temporal-world.ts'
@@ -36,6 +38,23 @@ export const stories: readonly Story[] = [
       )
       world.on('look', () => ({ n: 1 }))
       const handle = await world.start(name, { id: name, input: {}, memo: { by: 'ada' } })
+      await handle.result()
+      return handle.workflowId
+    },
+  },
+  {
+    name: 'scheduled',
+    async play(world, name) {
+      const scheduled = { text: 'soon', atMs: Date.now() + 5000 }
+      const steps = [approve('consent', 'Go on?'), uses('a', 'do', { host: 'h1' })]
+      world.offer(program(name, steps, { cluster }), { cluster: name }, { scheduled })
+      const changes = ['The start is late.']
+      world.on('quorate.recheck', (request) => ({ loaded: mapIn(toStoredJson(request))['loaded'] ?? null, changes: changes.splice(0), difference: [] }))
+      const handle = await world.start(name, { id: name, input: {}, memo: { by: 'ada' } })
+      for (const number of [1, 2]) {
+        await untilStatus(handle, 'a question', ({ view }) => view.waiting?.ask === number)
+        await handle.executeUpdate('approve', { args: [{ by: 'grace' }] })
+      }
       await handle.result()
       return handle.workflowId
     },

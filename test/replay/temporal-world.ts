@@ -243,7 +243,7 @@ export async function startTemporalWorld(
 }
 
 /** The names of all actions that programs of these tests may use. */
-export const actionNames = ['quorate.fleet', 'quorate.members', 'look', 'look.more', 'do', 'do.more', 'undo', 'undo.more', 'cross']
+export const actionNames = ['quorate.fleet', 'quorate.members', 'quorate.recheck', 'look', 'look.more', 'do', 'do.more', 'undo', 'undo.more', 'cross']
 
 export async function serverOf(kind: 'devServer' | 'timeSkipping'): Promise<TestWorkflowEnvironment> {
   const finder = createBinaryFinder()

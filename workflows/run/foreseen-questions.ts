@@ -21,7 +21,7 @@ export interface ForeseenQuestion extends Pick<EarlierApproval, 'step' | 'terms'
   readonly brief?: string
 }
 
-export interface Foreseen {
+export interface ForeseenQuestions {
   readonly questions: readonly ForeseenQuestion[]
   /** Summaries of the questions that cannot be answered before the start. */
   readonly later: readonly string[]
@@ -31,7 +31,7 @@ export type ForeseenPlan = Pick<Plan, 'steps' | 'approvals' | 'verdict' | 'clust
 
 type Run = Pick<LoadedRun, 'program' | 'requirements'>
 
-export function foresee(plan: ForeseenPlan, run: Run): Foreseen {
+export function foresee(plan: ForeseenPlan, run: Run): ForeseenQuestions {
   const early = plan.approvals.filter((one) => canBeAskedNow(one, plan))
   const questions = early.map((one) => questionOfStep(one, run))
   const harm = harmToApprove(plan, run)
@@ -97,7 +97,7 @@ export const startNowQuestion: ForeseenQuestion = { summary: 'start the run now'
 /** Says when the run would start, and what has changed if it asks again. */
 export function approvalBeforeStart(
   { text, brief = shortened(text, 4000), terms }: ForeseenQuestion,
-  { later }: Pick<Foreseen, 'later'>,
+  { later }: Pick<ForeseenQuestions, 'later'>,
   scheduled: StartTime,
   changed: ChangesAtStart | undefined,
 ): Approval {
