@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { pastDefects, seedsFrom, simulate } from '../simulator/launch.mjs'
+import { lastFixedSeed } from '../simulator/seeds.ts'
 import { failuresOf } from '../simulator/series.ts'
 import { firstSeedByHand } from '../simulator/story/draw.ts'
 import { shareOf } from '../support/breadth.ts'
@@ -7,7 +8,8 @@ import { shareOf } from '../support/breadth.ts'
 test.each(shareOf(20).split(' ').map(Number))(
   'thousand %i after the fixed seeds breaks no rule',
   async (thousand) => {
-    expect(failuresOf(await simulate({ seeds: seedsFrom(1000 * thousand + 1, 1000) }))).toBe('')
+    const seeds = seedsFrom(lastFixedSeed + 1000 * (thousand - 1) + 1, 1000)
+    expect(failuresOf(await simulate({ seeds }))).toBe('')
   },
   1_800_000,
 )

@@ -9,9 +9,9 @@ beforeAll(async () => {
   outcome = await simulate({ seeds: seedsFrom(1, lastFixedSeed) })
 })
 
-test('1,000 stories break no rule', () => {
+test('400 stories break no rule', () => {
   expect(failuresOf(outcome)).toBe('')
-  expect(outcome.played).toBe(1000)
+  expect(outcome.played).toBe(400)
 })
 
 test('the stories reach every source, every kind of claim and the main procedures', () => {
