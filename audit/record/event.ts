@@ -164,6 +164,8 @@ export interface RunAdmitted {
 export interface RunReloaded extends Pick<RunBegan, 'by' | 'hash' | 'program' | 'inputs' | 'inventory'> {
   readonly signer?: string | undefined
   readonly ask: number
+  /** Set if a scheduled run found the edit at its time. `by` is then only its requester. */
+  readonly isFound?: true
   readonly difference: readonly string[]
   readonly admission?: Pick<RunAdmitted, 'target' | 'requirements' | 'digest'>
 }
@@ -172,6 +174,7 @@ export interface DecisionChecked {
   readonly decision: DecisionName
   readonly by: string
   readonly signer?: string | undefined
+  readonly signerKey?: string | undefined
   readonly roles?: readonly string[] | undefined
   readonly update: string
   readonly step?: string | undefined

@@ -106,7 +106,8 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
     when: 'The run goes on with a corrected runbook. `run.began` has the first program.',
     data: {
       ask: 'the number of the question that showed the edit',
-      by: 'the user who reloaded the runbook',
+      by: 'the user who reloaded the runbook, or who scheduled the run',
+      isFound: '`true` if nobody reloaded it, and a scheduled run found the edit at its time',
       signer,
       hash: 'sha256 of the new program',
       program: 'digest of the blob with the new program',
@@ -242,6 +243,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       decision: 'the decision, such as `approve`',
       by: 'the user who made the decision',
       signer,
+      signerKey: 'the signer’s public key; an approval no longer counts once the policy has another',
       roles,
       update: 'the ID of the update; empty for an advance approval',
       step: 'the step that requested the decision',

@@ -36,11 +36,13 @@ function sentence(event: AuditEvent): string {
       return `${identityText({ by })} could not start ${runbook}${reason === undefined ? '' : ` (reason given: ${reason})`}`
     }
     case 'run.reloaded':
+      if (event.data.isFound)
+        return `the scheduled run found an edited program, ${event.data.hash.slice(0, 12)}`
       return `${identityText(event.data)} reloaded the runbook, and the run goes on with program ${event.data.hash.slice(0, 12)}`
     case 'run.rechecked':
       return event.data.changes.length === 0
         ? 'nothing has changed, so the scheduled run starts'
-        : `the scheduled run must be approved again: ${event.data.changes.join(' ')}`
+        : `the earlier approvals no longer count: ${event.data.changes.join(' ')}`
     case 'run.requested':
       return 'the start request is not signed, so the run is waiting for confirmation'
     case 'run.admitted': {

@@ -210,7 +210,7 @@ export function marginBlocks(report: Report): Blocks {
   const lowest = margin.reduce((low, point) => (point.margin < low.margin ? point : low))
   return [
     paragraph(
-      phrase`Number of members that can fail without losing quorum: ${said(first)} at the start, ${said(lowest)} at the lowest point (step ${codePart(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && ownText(' A value below 0 means that quorum was lost.')}`,
+      phrase`Number of members that can fail without losing quorum: ${said(first)} at the start, ${said(lowest)} at the lowest observation (step ${codePart(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end. It may have been lower between observations, as while a member restarted.${lowest.margin < 0 && ownText(' A value below 0 means that quorum was lost.')}`,
     ),
     { kind: 'drawing', markup: lane('tolerance', curve(points, whole, scale)) },
     foldedTable(

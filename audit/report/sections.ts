@@ -118,9 +118,11 @@ function decisionBlocks(report: Report): Blocks {
 }
 
 const reloadBlocks = ({ reloads = [] }: Report): Blocks =>
-  reloads.flatMap(({ by, signer, atMs, hash, difference }) => [
+  reloads.flatMap(({ by, signer, atMs, hash, difference, isFound }) => [
     paragraph(
-      phrase`${identityText({ by, signer })} reloaded the runbook at ${time(atMs)}. The run went on with ${codePart(`sha256:${hash}`)}.`,
+      isFound
+        ? phrase`At ${time(atMs)}, the scheduled run found the edited program ${codePart(`sha256:${hash}`)}, which needs a new approval.`
+        : phrase`${identityText({ by, signer })} reloaded the runbook at ${time(atMs)}. The run went on with ${codePart(`sha256:${hash}`)}.`,
     ),
     preformatted(difference.join('\n'), 100_000),
   ])

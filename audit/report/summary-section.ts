@@ -62,7 +62,13 @@ export function summaryBlocks(report: Report): Blocks {
       ...factsOf(report),
       ['Availability', availability && items(availabilityLines(availability))],
       ['Decisions', decided(report)],
-      ['Runbook', report.reloads && ownText('corrected during the run, see “Corrections to the runbook”')],
+      [
+        'Runbook',
+        report.reloads &&
+          ownText(
+            `${report.reloads.every(({ isFound }) => isFound) ? 'edited after it was scheduled' : 'corrected during the run'}, see “Corrections to the runbook”`,
+          ),
+      ],
       ['Run ID', codePart(workflow)],
       ['Verification', label(verificationLabel(verification))],
     ),
@@ -87,7 +93,7 @@ function scheduleText({ answer: { scheduled }, rechecks = [] }: Report): Text {
   const checks = rechecks.map(({ atMs, changes }) =>
     changes.length === 0
       ? phrase`checked again and started at ${time(atMs)}`
-      : phrase`asked again at ${time(atMs)}: ${changes.join(' ')}`,
+      : phrase`not started at ${time(atMs)}, because of a change: ${changes.join(' ')}`,
   )
   return scheduled && items([phrase`${time(scheduled.atMs)}, given as “${scheduled.text}”`, ...checks])
 }

@@ -17,12 +17,13 @@ const startTimeExamples = '2027-03-01T02:00Z or "2027-03-01 02:00 Europe/Berlin"
  * ahead. A workflow must not call it, because the rules of time zones change.
  */
 export function parseStartTime(text: string, nowMs: number): number {
-  const [, moment, zone] = /^(\S+[T ][\d:.]+)(?: +([A-Za-z]\S+)| ?(?:Z|[+-][\d:]+))$/.exec(text.trim()) ?? []
+  const written = text.trim().replace(/(?<=\d[T ])(?=\d:)/, '0')
+  const [, moment, zone] = /^(\d\S+[T ][\d:.]+)(?: +([A-Za-z]\S+)| ?(?:Z|[+-][\d:]+))$/.exec(written) ?? []
   if (moment === undefined)
     throw new Error(
       `${JSON.stringify(text.slice(0, 60))} is not a date and time with a time zone. Write it like ${startTimeExamples}.`,
     )
-  const atMs = zone === undefined ? parseMoment(text.trim()) : parseMoment(moment, zone)
+  const atMs = zone === undefined ? parseMoment(written) : parseMoment(moment, zone)
   if (atMs < nowMs - minuteMs)
     throw new Error(`${isoTime(atMs)} has passed: it is now ${isoTime(nowMs)}. Choose a later time.`)
   if (atMs > nowMs + furthestStartMs)

@@ -3,6 +3,7 @@ import { offerVersion } from '../support/binaries.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { type ChangeSite, startChangeSite } from '../support/change-process.ts'
 import { hasHaproxy } from '../support/haproxy.ts'
+import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { type Inputs, leaderNow, startRun } from '../support/world.ts'
 
 const describeHere = hasHaproxy ? describe : describe.skip
@@ -19,6 +20,10 @@ describeHere('a client writes through HAProxy, with the files in examples/change
     site.witness(async () => {
       const run = await startRun(site.world.connection, runbook, { cluster: 'demo', ...inputs })
       expect((await run.result()).warnings).toBeUndefined()
+      // The check before a hook must not look like an attempt that never ended.
+      const events = await recordedEvents(recordOf(site.world), run.id)
+      const begun = new Set(ofName(events, 'action.begun').map(({ attempt }) => attempt))
+      expect(events.filter(({ attempt }) => attempt !== undefined && !begun.has(attempt))).toEqual([])
       return site.desk.ticketsOf(run)
     })
 

@@ -159,6 +159,20 @@ campaignTest('the approval of someone who has lost the right no longer counts', 
   await run.handle.result()
 })
 
+campaignTest('neither does one whose key has been replaced, and a comment is no change', async () => {
+  const run = await heldAtItsTime('touch')
+  const [, key = ''] = /grace:\s+(?:\{ )?key: '?(ed25519:[^\s',]+)/.exec(starter) ?? []
+  writeFileSync(policyFile, starter.replace(key, `ed25519:${Buffer.alloc(32, 7).toString('base64')}`))
+  writeFileSync(join(runbooks, 'touch.yaml'), `# A comment\n${textOf(join(runbooks, 'touch.yaml'))}`)
+  await quorate('ada', 'resume', run.id)
+  expect(await question(run, 2)).toMatch(
+    /has not started\. The policy no longer accepts the approval of grace/,
+  )
+  expect(textOf(trace)).toBe('')
+  await approve(run, 2, 'linus')
+  await run.handle.result()
+})
+
 campaignTest('a run ends if its requester has lost the right to start it', async () => {
   const run = await heldAtItsTime('touch')
   writeFileSync(policyFile, withOperators('grace, linus'))

@@ -99,11 +99,14 @@ interface QuestionText {
  * Builds the text of an approval request. Without a `brief`, the whole message becomes the lead, because there is no
  * way to tell which part matters.
  */
-function approvalText({ note }: Waiting, { brief, message, markdown, edit }: Approval): QuestionText {
+function approvalText(
+  { note }: Waiting,
+  { brief, message, markdown, edit, difference = edit?.difference }: Approval,
+): QuestionText {
   // The Markdown of a long question is truncated earlier than its plain message.
   const whole = markdown === '' || markdown.endsWith('…') ? textLines(message) : markdownLines(markdown)
   const noted = note === undefined ? [] : [toned('warn', note)]
-  if (edit) return editText(whole, edit.difference)
+  if (difference) return editText(whole, difference)
   if (brief !== undefined) return { lead: [...markdownLines(brief), ...noted], evidence: whole }
   const more = message.length - longestLead
   if (more <= 0) return { lead: [...whole, ...noted], evidence: [] }

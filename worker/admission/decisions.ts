@@ -148,6 +148,7 @@ async function recordDecision(
     decision,
     by,
     signer,
+    signerKey: keyOfSigner(policy, signer),
     roles,
     update,
     step,
@@ -209,11 +210,18 @@ function requireAuthority(
   requirePermission(policy, subject, abilities, target, inventory)
 }
 
-/** True if the policy still has the key that signed for this user, or needs none. */
-export function isStillVouched(policy: Policy, { by, signer }: Person, forAnyone = false): boolean {
+export const keyOfSigner = (policy: Policy | undefined, signer: string | undefined): string | undefined =>
+  own(policy?.signers ?? {}, signer ?? '')?.key
+
+/** True if the policy still has the key that signed for this user, or needs none. Older events do not name the key. */
+export function isStillVouched(
+  policy: Policy,
+  { by, signer, signerKey }: Person & Pick<DecisionChecked, 'signerKey'>,
+  forAnyone = false,
+): boolean {
   if (signer === undefined) return policy.unsigned !== 'refuse'
-  const key = own(policy.signers ?? {}, signer)
-  return key !== undefined && (forAnyone || isAmong(by, key.people ?? [by]))
+  const { key, people = [by] } = own(policy.signers ?? {}, signer) ?? {}
+  return key !== undefined && key === (signerKey ?? key) && (forAnyone || isAmong(by, people))
 }
 
 /** Returns the approvals of a run whose users and keys are still in the policy. */

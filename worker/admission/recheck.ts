@@ -1,5 +1,5 @@
 import { InputError } from '../../activities/common/failure.ts'
-import type { NewEvent, RunAdmitted } from '../../audit/record/event.ts'
+import type { DecisionChecked, NewEvent, RunAdmitted } from '../../audit/record/event.ts'
 import { clusterOf, eventHeader, programBlob } from '../../audit/record/from-run.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { requirementsFor, type RunTarget, targetOfRun } from '../../dsl/policy/permit.ts'
@@ -18,7 +18,7 @@ import { differenceOf } from '../reload/difference.ts'
 import { prepareRun } from '../start/begin-run.ts'
 import { abilitiesToStart, digestOfInputs } from './admit.ts'
 import { admitsRuns, findEntry, requirePermission } from './authority.ts'
-import { isStillVouched, validApprovals } from './decisions.ts'
+import { isStillVouched, keyOfSigner, validApprovals } from './decisions.ts'
 import { currentExecution } from './execution.ts'
 import type { LedgerEntry } from './ledger.ts'
 import { mayLoseDataUnasked } from './start-later.ts'
@@ -36,7 +36,13 @@ export async function recheckRun(request: RecheckRequest, parts: WorkerParts): P
     throw new InputError('The audit log does not have this run as waiting for its time.')
   const loaded = await loadAgain(request, policy, inventory, parts)
   const target = targetOfRun(loaded, clusterOf(loaded), inventory)
-  requireRequester(entry?.admitted ?? { ...before, overrides: [] }, policy, target, inventory)
+  const requester = entry?.admitted ?? { ...before, overrides: [] }
+  requireRequester(
+    { ...requester, signerKey: keyOfSigner(before.policy, requester.signer) },
+    policy,
+    target,
+    inventory,
+  )
   const requirements = policy ? requirementsFor(policy, target, inventory) : []
   const edits = editsOf(before, loaded)
   const known = new Set(before.requirements?.map((rule) => canonicalText(rule)))
@@ -90,7 +96,14 @@ async function loadAgain(
     throw new InputError('It would now lock another cluster or other hosts. Schedule it again.')
   if (mayLoseDataUnasked(loaded.program))
     throw new InputError(`${program.name} has been edited, and can now lose data without asking.`)
-  return { ...loaded, ...defined({ roles, needsOwner, scheduled }) }
+  // A comment moves the lines of the steps, and so changes the hash. The run keeps the program that was approved.
+  const isAsApproved = loaded.hash !== before.hash && differenceOf(before, loaded)?.length === 0
+  const approved = isAsApproved && {
+    program,
+    hash: before.hash,
+    ...defined({ runbookHash: before.runbookHash }),
+  }
+  return { ...loaded, ...approved, ...defined({ roles, needsOwner, scheduled }) }
 }
 
 const isSame = (one: unknown, other: unknown): boolean => canonicalText([one]) === canonicalText([other])
@@ -104,12 +117,18 @@ const lockOf = (run: LoadedRun) => [
 ]
 
 function requireRequester(
-  { by, signer, roles, overrides }: Pick<RunAdmitted, 'by' | 'signer' | 'roles' | 'overrides'>,
+  {
+    by,
+    signer,
+    signerKey,
+    roles,
+    overrides,
+  }: Pick<RunAdmitted, 'by' | 'signer' | 'roles' | 'overrides'> & Pick<DecisionChecked, 'signerKey'>,
   policy: Policy | undefined,
   target: RunTarget,
   inventory: Inventory,
 ): void {
-  if (governs(policy) && !isStillVouched(policy, { by, signer }))
+  if (governs(policy) && !isStillVouched(policy, { by, signer, signerKey }))
     throw new InputError(`The policy no longer accepts the signature for ${by}, who scheduled it.`)
   requirePermission(
     policy,
@@ -141,7 +160,8 @@ function lapsedApprovals(
       .filter((one) =>
         valid
           ? !valid.some(({ update }) => update === one.update)
-          : policy?.signers && !isStillVouched(policy, one),
+          : policy?.signers &&
+            !isStillVouched(policy, { ...one, signerKey: keyOfSigner(loaded.policy, one.signer) }),
       )
       .map(({ by }) => `The policy no longer accepts the approval of ${by}.`)
   })
@@ -172,6 +192,6 @@ async function reloadEvent(
   return {
     ...eventHeader(run, `run.reloaded/${ask}/${hash}/${digestOfInputs(loaded)}`),
     name: 'run.reloaded',
-    data: { ask, by, hash, program, inputs, difference, ...defined({ inventory, signer }) },
+    data: { ask, by, hash, program, inputs, difference, isFound: true, ...defined({ inventory, signer }) },
   }
 }

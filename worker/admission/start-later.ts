@@ -17,7 +17,7 @@ export function startTimeOf(
     throw new InputError('Only a user can start a run at a later time. Remove "at". Nothing was changed.')
   if (mayLoseDataUnasked(program))
     throw new InputError(
-      `${program.name} cannot be scheduled, because it can lose data without asking. Start it when you need it. Nothing was changed.`,
+      `${program.name} cannot be scheduled, because it may lose data, which is never approved in advance. Start it when you need it. Nothing was changed.`,
     )
   try {
     const atMs = parseStartTime(at, Date.now())

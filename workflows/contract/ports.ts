@@ -476,6 +476,8 @@ export interface Approval {
   readonly request?: true
   /** The `digest` of the corrected runbook that the question is about. */
   readonly reloads?: string
+  /** As in `Reload`: the edit that a scheduled run has found at its time. */
+  readonly difference?: readonly string[]
   /** Who has reloaded it, and so counts as the requester, and what it changes. */
   readonly edit?: Person & Pick<Reload, 'difference'>
 }

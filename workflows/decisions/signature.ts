@@ -74,7 +74,7 @@ export function whyNotSigned(
   const known = listed(Object.keys(signers)) || 'no signers'
   if (signer === undefined)
     return what === 'decision'
-      ? `The signer "${name}" is not in this run's policy, which lists ${known}. A run accepts only the keys that were in the policy when it started. Your signer name comes from QUORATE_BY or QUORATE_SIGNER.`
+      ? `The signer "${name}" is not in the policy that applies to this run, which lists ${known}. Your signer name comes from QUORATE_BY or QUORATE_SIGNER.`
       : `The signer "${name}" is not in the policy, which lists ${known}. Your signer name comes from QUORATE_BY or QUORATE_SIGNER.`
   if (!isSignedWith(signer, statement, signature))
     return `The signature of "${name}" does not match this ${what}. Check that the policy has the key that \`quorate key\` prints, and try again.`

@@ -178,7 +178,7 @@ function handle(
       throw rejection(waits)
     }
     if (why !== undefined) {
-      run.note({ ...entry, outcome: 'refused', why })
+      run.note({ ...entry, ...defined({ signer: vouching }), outcome: 'refused', why })
       throw rejection(why)
     }
     const value = checked?.ok ? checked.value : undefined
@@ -237,7 +237,9 @@ function handle(
     return run
       .compareWithRunbook(run.loaded, question)
       .then((reload) =>
-        typeof reload === 'string' ? conclude({ why: notReloaded(reload) }) : concludeIfOpen(verdict, reload),
+        typeof reload === 'string'
+          ? conclude({ ...verdict, why: notReloaded(reload) })
+          : concludeIfOpen(verdict, reload),
       )
   })
 }

@@ -122,6 +122,7 @@ function reminderPace(value: Json): number {
 
 /** Returns the failure that is reported for a step whose question is still unanswered. */
 export function notAnswered(approval: Approval): Pick<Failure, 'kind' | 'message'> {
+  if (approval.window) return { kind: 'refused', message: 'it was outside the times that the policy allows' }
   const message = `it had not been ${participles[consentTo(approval)]}`
   return { kind: approval.manual ? 'unknown' : 'refused', message }
 }
@@ -139,7 +140,11 @@ export function expired(approval: Approval): StepFailure {
 }
 
 /** Returns the failure for a rejection, such as `rejected by ada: too late`. */
-export function rejected({ manual }: Approval, { by, reason }: Decision): StepFailure {
+export function rejected({ manual, window }: Approval, { by, reason }: Decision): StepFailure {
+  if (window)
+    return new StepFailure('refused', `${by} chose not to wait for the next opening${afterColon(reason)}`, {
+      guard: 'window',
+    })
   if (manual)
     return new StepFailure('unknown', `${by} reported that it could not be done${afterColon(reason)}`)
   return refused('rejected', `rejected by ${by}${afterColon(reason)}`)

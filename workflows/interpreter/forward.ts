@@ -77,6 +77,7 @@ export class Forward implements Direction {
   }
 
   beforeStep(step: Step, context: StepContext): Promise<void> {
+    if (!this.#run.memory.rollback) this.#run.hooks?.refuseIfFailed()
     if (this.#inBranch) return this.#inBranch.coordinator.beforeStep(this.#inBranch.branch, { step, context })
     return this.#run.ports.boundary(this.#run.memory.state, 'step')
   }
@@ -161,7 +162,7 @@ export class Forward implements Direction {
   async handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'> {
     const failed = { step, context, failure: { ...failure, summary: this.#refusedEarly ?? failure.summary } }
     this.#refusedEarly = undefined
-    this.#run.outline.mark(context.path, { status: 'failed', note: failure.message })
+    this.#mark(failed, 'failed')
     // Report the failure immediately, because the question may have to wait for other branches.
     if (this.#inBranch) this.#run.report(this.phase)
     const rescuer = this.#run.memory.leftFor(context.path)?.[0]
@@ -328,9 +329,19 @@ export class Forward implements Direction {
         return this.#askAboutFailure(failed)
       case 'continue':
       case 'pause':
-        if (endsIfUnchanged(failed.step) && !this.#mayHaveChanged) throw this.#failedEnd(failed)
+        if ((endsIfUnchanged(failed.step) || failed.failure.guard === 'window') && !this.#mayHaveChanged)
+          throw this.#failedEnd(failed)
         return this.#askAboutFailure(failed)
     }
+  }
+
+  /** A hook shows its own failure, and the step that it holds back has not begun. */
+  #mark({ context, failure }: FailedStep, status: 'failed' | 'waiting'): void {
+    const view =
+      failure.code === hookFailed
+        ? ({ status: 'pending', note: '' } as const)
+        : { status, note: failure.message }
+    this.#run.outline.mark(context.path, view)
   }
 
   #failedEnd({ failure }: Pick<FailedStep, 'failure'>): EndOfRun {
@@ -354,15 +365,15 @@ export class Forward implements Direction {
 
   /** Asks how to handle a failure. `note` explains why a rollback was withdrawn. */
   async #askAboutFailure(failed: FailedStep, note?: string): Promise<'retry' | 'continue'> {
-    this.#run.outline.mark(failed.context.path, { status: 'waiting', note: failed.failure.message })
+    this.#mark(failed, 'waiting')
     const build = () => this.#failureQuestion(failed, note)
     return this.#carryOut(await askForDecision(this.#run, build, this.phase), failed)
   }
 
   async #carryOut(decision: Decision, failed: FailedStep): Promise<'retry' | 'continue'> {
     if (failed.failure.code === hookFailed) {
-      this.#run.hooks?.decided(decision.kind === 'skip' ? skippedBy(decision) : undefined)
-      if (decision.kind === 'skip') return 'retry'
+      await this.#run.hooks?.decided(failed.context.path, decision, skippedBy(decision))
+      if (decision.kind === 'skip' || decision.kind === 'retry') return 'retry'
     }
     if (decision.kind === 'skip' && failed.failure.code === memberStopped) {
       this.#run.watch?.accept()
@@ -393,10 +404,11 @@ export class Forward implements Direction {
   }
 
   #failureQuestion(failed: FailedStep, note: string | undefined): Waiting {
-    const call = failsAgain(failed.step) ? this.#unchangedCall(failed) : undefined
+    const isFutile = failsAgain(failed.step) && failed.failure.code !== hookFailed
+    const call = isFutile ? this.#unchangedCall(failed) : undefined
     const rollback = this.#whyNoRollback(failed)
     const withheld = {
-      ...(failsAgain(failed.step) && call === undefined ? { retry: whyNoRetry } : {}),
+      ...(isFutile && call === undefined ? { retry: whyNoRetry } : {}),
       ...defined({ skip: this.#whyNoSkip(failed) }),
       ...(rollback !== undefined && { rollback }),
     }
@@ -410,7 +422,7 @@ export class Forward implements Direction {
     if (failure.code === hookFailed)
       return this.#run.hooks?.failed?.skippable
         ? undefined
-        : 'a hook can be skipped only in the repair of an unhealthy cluster, or if its step is skippable'
+        : 'the cluster was healthy when the hook failed, and its step is not skippable'
     return step.skippable || failure.code === memberStopped
       ? undefined
       : 'the runbook does not allow this step to be skipped'
@@ -498,10 +510,10 @@ export class Forward implements Direction {
 
   /** Rolls back. Throws `EndOfRun` when the rollback completes, or returns the reason if it was withdrawn. */
   async #rollBack(failed: FailedStep, decision?: Decision): Promise<string> {
-    const { memory, outline } = this.#run
+    const { memory } = this.#run
     const entries = this.#undoEntries(failed)
     memory.beginRollback(failed.failure, decision)
-    outline.mark(failed.context.path, { status: 'failed', note: failed.failure.message })
+    this.#mark(failed, 'failed')
     try {
       await this.#backward.undoAll(entries, () => this.tally())
     } catch (error) {

@@ -1,6 +1,8 @@
 import { hooksOf, hookSummary, type KeyedHook } from '../../dsl/program/hooks.ts'
 import type { HookEvent } from '../../dsl/program/program.ts'
 import { mapValues, recordOf, type Values } from '../../dsl/util/json.ts'
+import { asText } from '../../dsl/expression/expression.ts'
+import { argvText } from '../../dsl/util/argv-text.ts'
 import { shortened } from '../../dsl/util/text.ts'
 import type { HookLines, HookProgress, HookState, StepView } from '../contract/ports.ts'
 import { runHook } from './hook-runner.ts'
@@ -19,7 +21,10 @@ export interface Occasion extends Pick<HookLines, 'side' | 'anchor'> {
 
 export interface HookFailure {
   readonly id: string
+  readonly event: HookEvent
   readonly summary: string
+  /** What to do if the run goes on without the hook. */
+  readonly advice: string
   readonly why: string
   /** True if the hook's failed step is `skippable`. */
   readonly skippable: boolean
@@ -49,14 +54,17 @@ export class HookSeries {
   }
 
   warn(warning: string): void {
-    this.keep({ warnings: [...new Set([...this.state.warnings, shortened(warning, 600)])].slice(0, 10) })
+    this.keep({
+      warnings: [...new Set([...this.state.warnings, shortened(warning.trim(), 900)])].slice(0, 10),
+    })
   }
 
   async run(occasion: Occasion): Promise<SeriesEnd> {
     for (const hook of hooksOf(this.#run.program, occasion.event)) {
       const failure = await this.#runOne(hook, occasion)
       if (failure && !occasion.goesOn) return { failure }
-      if (failure) this.warn(`The ${failure.summary} failed: ${failure.why}`)
+      if (failure)
+        this.warn(`The ${failure.summary} failed: ${shortened(failure.why, 300)} ${failure.advice}`)
     }
     return { outputs: this.close(occasion) }
   }
@@ -69,11 +77,11 @@ export class HookSeries {
     return Object.assign({}, ...ids.map((id) => open[id]?.outputs))
   }
 
-  skip({ id, summary }: HookFailure, note: string): void {
+  skip({ id, summary, advice }: HookFailure, note: string): void {
     const { path = '' } = this.state.open[id] ?? {}
     const lines = this.state.lines[path]
     this.#keepOpen(id, { path, outputs: {} })
-    this.warn(`The ${summary} was ${note}`)
+    this.warn(`The ${summary} was ${note}. ${advice}`)
     const views = lines?.views.slice(0, 1).map((view): StepView => ({ ...view, status: 'skipped', note }))
     if (lines && views) this.#show(path, { ...lines, views })
   }
@@ -112,7 +120,15 @@ export class HookSeries {
     }
     this.#keepOpen(id, { path, ...(end.state && { state: end.state }) })
     show({ status: 'failed', endedMs: ports.now(), ...(steps.length === 0 && { note: end.why }) })
-    return { id, summary, why: end.why, skippable: end.skippable }
+    const { event } = hook
+    return {
+      id,
+      event,
+      summary,
+      why: end.why,
+      skippable: end.skippable,
+      advice: adviceFor(hook, offered, member),
+    }
   }
 
   /** Remote jobs are named after the paths of their steps, so each call of a hook needs its own. */
@@ -137,6 +153,16 @@ export class HookSeries {
     outline.insert(path, lines)
     report(memory.rollback ? 'rollingBack' : 'running')
   }
+}
+
+/** Names the command that makes up for an after hook. */
+function adviceFor({ name, event, program }: KeyedHook, offered: Values, member: string | undefined): string {
+  if (event.startsWith('before')) return ''
+  const inputs = Object.entries(offered)
+    .filter(([input, value]) => value !== '' && program?.inputs[input] !== undefined)
+    .flatMap(([input, value]) => ['-i', `${input}=${asText(value)}`])
+  const state = member === undefined ? '' : `${member} may still be out of service. `
+  return `${state}To run the hook: \`${argvText(['quorate', 'run', name, ...inputs])}\``
 }
 
 const idOf = ({ key }: KeyedHook, member = ''): string => `${key} ${member}`

@@ -110,7 +110,7 @@ async function play(steps: string, { down = [], fails = {}, decide = [], cuts, c
       if (name === 'move') hosts.set('m1', 'h4')
       if (name === 'remove') hosts.delete('m1')
       if (name === 'add') hosts.set('m4', 'h4')
-      isClosed ||= line === closesAfter
+      isClosed ||= line === closesAfter && asked === 0
       return {}
     },
     process: {
@@ -203,8 +203,7 @@ const stories: [name: string, steps: string, story: Story, log: string][] = [
   [
     'a member that is not returned, before the next',
     loop(cycle()),
-    // A new execution would try the hook again without asking.
-    { fails: { return: 1 }, decide: ['retry'], cuts: false },
+    { fails: { return: 1 }, decide: ['retry'] },
     `${open}, drain m1, stop h1, start h1, !return m1 h1, ?hook-failed, return m1 h1, ${two}, close T-1 done`,
   ],
   [
@@ -262,6 +261,31 @@ const stories: [name: string, steps: string, story: Story, log: string][] = [
     `?approval, ${open}, prepare, ${one}, ${two}, close T-1 done`,
   ]),
   [
+    'a pause after a member that no gate has followed',
+    loop(`${stop()}, ${start()}`),
+    { closesAfter: 'stop h1', decide: ['opens'] },
+    `${open}, ${one}, ?approval, ${two}, close T-1 done`,
+  ],
+  [
+    'a window that closes during a drain, which cannot be taken back',
+    `${stop('h1')}, ${start('h1')}`,
+    { closesAfter: 'drain m1', fails: { return: 1 }, decide: ['retry', 'opens'] },
+    `${open}, drain m1, !return m1 h1, ?hook-failed, return m1 h1, ?approval, ${one}, close T-1 done`,
+  ],
+  [
+    'a member that is not returned, before a question',
+    `${stop('h1')}, ${start('h1')}, ${approve}`,
+    { fails: { return: 1 }, decide: ['skip', 'approve'] },
+    `${open}, drain m1, stop h1, start h1, !return m1 h1, ?hook-failed, ?approval, close T-1 done`,
+  ],
+  [
+    'a recovery whose last hooks fail, which one decision skips',
+    `${start('h1')}, ${start('h2')}`,
+    { down: ['h1', 'h2'], fails: { return: 9 }, decide: ['skip'] },
+    'start h1, start h2, !return m1 h1, ?hook-failed, !return m2 h2, !return m3 h3, close done',
+  ],
+  ['an emergency that is rejected', loop(cycle()), { closesAfter: '', decide: ['reject'] }, '?approval'],
+  [
     'a rollback during a pause',
     loop(cycle()),
     { closesAfter: 'stop h1', decide: ['rollback'] },
@@ -297,7 +321,12 @@ test('parallel branches share one hook before the run, and one decision about it
 
 test.each([
   ['a member that stays down', stop('h1'), {}, /afterMember hooks have not run for m1/],
-  ['a failed last hook', stop('h9'), { fails: { close: 1 } }, /hook close after the run failed: .*it failed/],
+  [
+    'a failed last hook',
+    stop('h9'),
+    { fails: { close: 1 } },
+    /hook close after the run failed: .*`quorate run close -i ticket=T-1 -i outcome=done`/,
+  ],
   ['hooks that were left out', start('h1'), { down: ['h1', 'h2'] }, /beforeRun hooks were left out/],
 ])('the run warns of %s', async (_name, steps, story, warning) => {
   expect(await play(steps, story)).toMatchObject({ kind: 'done', warnings: [expect.stringMatching(warning)] })

@@ -34,6 +34,8 @@ export class RunHooks implements Hooks {
   readonly #busy: string[] = []
   /** The last observation after the steps. */
   #atEnd: MembersSeen | undefined
+  /** Set once one of the last hooks was skipped, so that the same trouble is not asked about for each member. */
+  #skipsAtEnd = false
   #queue: Promise<unknown> = Promise.resolve()
 
   constructor(run: Run, ports: ProcessPorts, initial: InitialValues) {
@@ -50,42 +52,60 @@ export class RunHooks implements Hooks {
     return this.#failure
   }
 
-  decided(skipped?: string): void {
-    if (this.#failure && skipped !== undefined) this.#series.skip(this.#failure, skipped)
+  async decided(step: string, decision: { readonly kind: string }, note: string): Promise<void> {
+    const failure = this.#failure
     this.#failure = undefined
     this.decisions++
+    if (failure && decision.kind === 'skip') this.#series.skip(failure, note)
+    this.#skipsAtEnd = decision.kind === 'skip' && this.#atEnd !== undefined
+    // A before hook is resumed by its step, and the last hooks by the last check.
+    const isOwed = failure?.event === 'afterMember' && this.#atEnd === undefined
+    if (isOwed && ['retry', 'skip'].includes(decision.kind)) await this.returnHealthy('before', step)
+  }
+
+  refuseIfFailed(): void {
+    if (this.#failure) throw refusalOf(this.#failure)
   }
 
   async around(at: CallAt, change: () => Promise<Json>): Promise<Json> {
+    try {
+      return await this.#change(at, change)
+    } catch (error) {
+      const { direction, call } = at
+      if (!(error instanceof StepFailure) || error.kind !== 'refused' || error.code === hookFailed)
+        throw error
+      // The run is about to wait, perhaps for days, so no healthy member must stay out of service.
+      await this.returnHealthy('before', call.step, error.guard === 'window')
+      if (!direction.undo && !direction.ignoresCancel) this.refuseIfFailed()
+      throw error
+    }
+  }
+
+  async #change(at: CallAt, change: () => Promise<Json>): Promise<Json> {
     const { lines } = this.#series.state
     const target = await this.#alone(() => this.#prepare(at))
-    let isRefused = false
     try {
       // A hook can take minutes, during which the run may have been paused or cancelled.
       if (lines !== this.#series.state.lines) await at.direction.beforeStep(at.step, at.context)
       return await change()
-    } catch (error) {
-      isRefused = error instanceof StepFailure && error.kind === 'refused'
-      throw error
     } finally {
       if (target !== undefined) this.#busy.splice(this.#busy.indexOf(target), 1)
-      if (target !== undefined && isRefused) await this.returnHealthy('after', at.call.step)
     }
   }
 
-  returnHealthy(side: HookLines['side'], anchor: string): Promise<void> | undefined {
+  returnHealthy(side: HookLines['side'], anchor: string, isPatient = false): Promise<void> | undefined {
     const goesOn = this.#run.memory.rollback !== undefined
     if (this.#series.state.out.length === 0 || (this.#failure && !goesOn)) return undefined
     return this.#alone(async () => {
-      const standing = await this.#tryToObserve({})
+      const standing = await this.#tryToObserve(this.#requestFor(isPatient))
       if (standing && !standing.isDown) await this.#return(standing, { side, anchor, goesOn })
     }).catch(unlessFailure)
   }
 
   async requireReturned(): Promise<void> {
-    this.#refuseIfFailed()
+    this.refuseIfFailed()
     const standing = await this.#observeAtEnd(true)
-    if (standing) await this.#return(standing, atEnd)
+    if (standing) await this.#return(standing, { ...atEnd, goesOn: this.#skipsAtEnd })
   }
 
   async end(outcome: string): Promise<void> {
@@ -117,7 +137,7 @@ export class RunHooks implements Hooks {
     if (!isFirst && !isDisruption) return undefined
     const assessment = await this.#assess(at, isCleanUp)
     if (assessment === null) return undefined
-    if (!isCleanUp && !assessment.isDown) this.#refuseIfFailed()
+    if (!isCleanUp && !assessment.isDown) this.refuseIfFailed()
     const place = { side: 'before', anchor: call.step, goesOn: isCleanUp } as const
     if (isFirst) await this.#begin(assessment, { ...place, anchor: call.step.replace(/\[.*/, '') })
     const target = assessment.members.find(({ name }) => name === assessment.target)
@@ -195,13 +215,17 @@ export class RunHooks implements Hooks {
   async #observeAtEnd(isPatient: boolean): Promise<MembersSeen | undefined> {
     const { out, inService } = this.#series.state
     if (inService === undefined) return undefined
-    const members = out.filter(({ wasHealthy }) => wasHealthy).map(({ member }) => member)
-    const standing = await this.#tryToObserve(isPatient ? { awaited: { members, patienceMs } } : {})
+    const standing = await this.#tryToObserve(this.#requestFor(isPatient))
     this.#atEnd = standing
     const remains = ({ member, host }: OutOfService) =>
       standing?.members.some((one) => one.name === member || one.host === host) ?? true
     this.#series.keep({ out: out.filter(remains) })
     return standing
+  }
+
+  #requestFor(isPatient: boolean): SeeRequest {
+    const members = this.#series.state.out.filter(({ wasHealthy }) => wasHealthy).map(({ member }) => member)
+    return isPatient ? { awaited: { members, patienceMs } } : {}
   }
 
   async #tryToObserve(request: SeeRequest): Promise<MembersSeen | undefined> {
@@ -213,8 +237,8 @@ export class RunHooks implements Hooks {
     const end = await this.#series.run(occasion)
     if ('outputs' in end) return end.outputs
     const { failure } = end
-    // At the end, nothing is left that the hook could protect.
-    const skippable = failure.skippable || occasion.anchor === '' || (await this.#isRepair())
+    // Someone may have put the member back by hand.
+    const skippable = failure.skippable || occasion.event === 'afterMember' || (await this.#isRepair())
     this.#failure = { ...failure, skippable }
     throw refusalOf(this.#failure)
   }
@@ -222,10 +246,6 @@ export class RunHooks implements Hooks {
   async #isRepair(): Promise<boolean> {
     const standing = await this.#tryToObserve({ diagnose: true })
     return standing?.isRecommended !== false || standing.members.some(({ healthy }) => !healthy)
-  }
-
-  #refuseIfFailed(): void {
-    if (this.#failure) throw refusalOf(this.#failure)
   }
 
   #keepOut(entry: OutOfService): void {

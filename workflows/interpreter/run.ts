@@ -60,12 +60,14 @@ export interface Hooks {
   readonly failed: { readonly summary: string; readonly skippable: boolean } | undefined
   /** Makes a change after the hooks that are due. Throws `StepFailure` instead if one fails. */
   around(at: CallAt, change: () => Promise<Json>): Promise<Json>
-  /** Runs the hooks for members that are healthy again. A failure holds back the next disruption. */
+  /** Runs the hooks for members that are healthy again. A failure holds back the next step. */
   returnHealthy(side: 'before' | 'after', step: string): Promise<void> | undefined
   /** Does so after the last step. Throws `StepFailure` if a hook fails. */
   requireReturned(): Promise<void>
-  /** Lets the failed hook run again, or skips it with this note. */
-  decided(skipped?: string): void
+  /** Throws `StepFailure` while a failed hook holds the run back. */
+  refuseIfFailed(): void
+  /** Applies a decision about the failed hook, which has held back this step. `note` says who would have skipped it. */
+  decided(step: string, decision: Decision, note: string): Promise<void>
 }
 
 /** The concurrent branches of one step, each with its own `Direction`. */

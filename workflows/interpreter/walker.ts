@@ -216,6 +216,9 @@ export class Walker {
       if (answer) await answer
       if (!isWanted || isSettled(this.#run, step, context))
         return this.#end(step, context, { status: 'notNeeded', startedMs, endedMs: startedMs })
+      const returned =
+        (step.kind === 'approve' || step.kind === 'ask') && hooks?.returnHealthy('before', context.path)
+      if (returned) await returned
       if (!hasBody(step)) await this.#direction.beforeStep(step, context)
       const preflight = this.#direction.preflight?.(step)
       if (preflight) await preflight
@@ -223,9 +226,6 @@ export class Walker {
         this.#begin(step, context, { summary, startedMs })
         return { kind: 'entered', bodies: this.#bodies(step, context) }
       }
-      const returned =
-        (step.kind === 'approve' || step.kind === 'ask') && hooks?.returnHealthy('before', context.path)
-      if (returned) await returned
       // The run may have been paused for hours before this step.
       startedMs = ports.now()
       this.#begin(step, context, { summary, startedMs })
@@ -239,7 +239,8 @@ export class Walker {
       this.#setOutput(step, context, output)
       const result = { ...kept(step, output), ...overrideNote(this.#run.memory.overrides, context.path) }
       this.#finish(step, context, { status: 'done', ...result, startedMs, endedMs: ports.now() })
-      const back = step.kind === 'gate' && hooks?.returnHealthy('after', context.path)
+      const back =
+        (step.kind === 'gate' || step.kind === 'wait') && hooks?.returnHealthy('after', context.path)
       if (back) await back
       return { kind: 'ended' }
     } catch (error) {

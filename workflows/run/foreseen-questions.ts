@@ -108,7 +108,7 @@ export function approvalBeforeStart(
   const tail = present([
     changed
       ? 'If you approve, it starts now.'
-      : 'If you approve, it starts then, unless something has changed.',
+      : 'If you approve, it starts as soon as that time has come, unless something has changed.',
     later.length > 0 && laterQuestionsText(later),
   ])
   const lead = firstLines(head, 6, (count) => `${count} more in the details.`)
@@ -116,7 +116,8 @@ export function approvalBeforeStart(
     parts.flatMap((part) => part.trim().split('\n')).filter(Boolean)
   return {
     ...terms,
-    message: [...head, ...(changed?.difference ?? []), ...lines(text), ...tail].join('\n'),
+    message: [...head, ...lines(text), ...tail].join('\n'),
+    ...(changed?.difference.length && { difference: changed.difference }),
     markdown: '',
     brief: lines(...lead, brief, ...tail)
       .map((line) => escaped(line, 4000))

@@ -54,7 +54,10 @@ export function askedEntry(waiting: Waiting): NewEntry {
     summary: failure.summary,
     what: approval ? askedFor(approval) : failure.kind,
     message: shortened(
-      [approval?.message ?? failure.message, ...(approval?.edit?.difference ?? [])].join('\n'),
+      [
+        approval?.message ?? failure.message,
+        ...(approval?.edit?.difference ?? approval?.difference ?? []),
+      ].join('\n'),
       longestMessage,
     ),
     ...(approval?.brief !== undefined && { brief: leadText(waiting) }),

@@ -32,7 +32,13 @@ export type Release = (outcome: string) => Promise<void>
  */
 export async function holdLock({ session, lock, continued, marking }: LockRequest): Promise<Release> {
   const { id, key, runbook } = session.identity
-  const memo: LockMemo = { run: id, key, runbook, by: session.requester, sinceMs: session.startedMs }
+  const memo: LockMemo = {
+    run: id,
+    key,
+    runbook,
+    by: session.requester,
+    sinceMs: Math.max(session.startedMs, session.loaded?.scheduled?.atMs ?? 0),
+  }
   const own = () => lockingOf(lock, { ...memo, ...defined({ lentBy: session.loaded?.under }) })
   const acquire = () => (marking ? withMarks(own().acquire, marking, memo) : own().acquire)()
   const backupLock = { name: `backups of ${lockLabel(lock)}` }

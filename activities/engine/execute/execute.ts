@@ -12,6 +12,7 @@ import type {
   TryPlan,
 } from '../action/action.ts'
 import { runProgram } from '../../common/run-program.ts'
+import { unrecorded } from '../action/record.ts'
 import { asJson } from '../../common/as-json.ts'
 import { type Environment, mergePluginParts } from '../action/environment.ts'
 import type { Refusal } from '../action/kind.ts'
@@ -252,7 +253,18 @@ async function execute(execution: ActionExecution): Promise<ActionEnd> {
     ms: attempt.timeoutMs ?? action.timeoutMs,
     signal: AbortSignal.any([attempt.signal, record.recorder.signal]),
   }
-  return withinTime(limits, (signal) => runOnce(execution, prepared, signal), timedOut(action, limits.ms))
+  return withinTime(
+    limits,
+    (signal) => runOnce(attempt.isAssessment ? withoutRecording(execution) : execution, prepared, signal),
+    timedOut(action, limits.ms),
+  )
+}
+
+/** The audit log would show the reads of an assessment as an attempt at the change that never ended. */
+function withoutRecording(execution: ActionExecution): ActionExecution {
+  const environment = { ...execution.environment, record: unrecorded }
+  const wait = waitOf(execution.attempt, execution.onProgress)
+  return { ...execution, record: recordedCall({ ...execution, environment, wait }) }
 }
 
 async function runOnce(
