@@ -22,8 +22,11 @@ describeHere('a client writes through HAProxy, with the files in examples/change
       expect((await run.result()).warnings).toBeUndefined()
       // The check before a hook must not look like an attempt that never ended.
       const events = await recordedEvents(recordOf(site.world), run.id)
-      const begun = new Set(ofName(events, 'action.begun').map(({ attempt }) => attempt))
-      expect(events.filter(({ attempt }) => attempt !== undefined && !begun.has(attempt))).toEqual([])
+      const attemptOf = ({ id }: { id: string }) => id.split('/').slice(0, -2).join('/')
+      const begun = new Set(ofName(events, 'action.begun').map(attemptOf))
+      const ofActions = events.filter(({ action }) => action !== undefined)
+      expect(ofActions.length).toBeGreaterThan(begun.size)
+      expect(ofActions.map(attemptOf).filter((attempt) => !begun.has(attempt))).toEqual([])
       return site.desk.ticketsOf(run)
     })
 

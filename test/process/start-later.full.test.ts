@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
+import { parse } from 'yaml'
 import { listRuns } from '../../client/run.ts'
 import type { RunPhase } from '../../workflows/contract/ports.ts'
 import { failureMessage } from '../hosts/decisions.ts'
@@ -161,7 +162,7 @@ campaignTest('the approval of someone who has lost the right no longer counts', 
 
 campaignTest('neither does one whose key has been replaced, and a comment is no change', async () => {
   const run = await heldAtItsTime('touch')
-  const [, key = ''] = /grace:\s+(?:\{ )?key: '?(ed25519:[^\s',]+)/.exec(starter) ?? []
+  const { key } = parse(starter).signers.grace
   writeFileSync(policyFile, starter.replace(key, `ed25519:${Buffer.alloc(32, 7).toString('base64')}`))
   writeFileSync(join(runbooks, 'touch.yaml'), `# A comment\n${textOf(join(runbooks, 'touch.yaml'))}`)
   await quorate('ada', 'resume', run.id)

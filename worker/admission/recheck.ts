@@ -34,8 +34,12 @@ export async function recheckRun(request: RecheckRequest, parts: WorkerParts): P
   const entry = admitsRuns(authority, policy) ? await findEntry(authority, currentExecution()) : undefined
   if (entry && (entry.began?.scheduled === undefined || entry.hasStarted(ask)))
     throw new InputError('The audit log does not have this run as waiting for its time.')
-  const loaded = await loadAgain(request, policy, inventory, parts)
-  const target = targetOfRun(loaded, clusterOf(loaded), inventory)
+  const current = await loadAgain(request, policy, inventory, parts)
+  // A comment moves the lines of the steps, and so changes the hash.
+  const isCosmetic = current.hash !== before.hash && differenceOf(before, current)?.length === 0
+  const { program, hash, runbookHash } = before
+  const asApproved = isCosmetic ? { ...current, program, hash, ...defined({ runbookHash }) } : current
+  const target = targetOfRun(asApproved, clusterOf(asApproved), inventory)
   const requester = entry?.admitted ?? { ...before, overrides: [] }
   requireRequester(
     { ...requester, signerKey: keyOfSigner(before.policy, requester.signer) },
@@ -44,21 +48,25 @@ export async function recheckRun(request: RecheckRequest, parts: WorkerParts): P
     inventory,
   )
   const requirements = policy ? requirementsFor(policy, target, inventory) : []
-  const edits = editsOf(before, loaded)
+  const edits = editsOf(before, asApproved)
   const known = new Set(before.requirements?.map((rule) => canonicalText(rule)))
   const changes = [
     ...edits,
     ...present([
       edits.length === 0 &&
-        before.lock?.digest !== loaded.lock?.digest &&
+        before.lock?.digest !== asApproved.lock?.digest &&
         'The inventory has changed for the hosts of this run.',
     ]),
     ...requirements
-      .filter((rule) => mayCause(loaded.program, rule.harm) && !known.has(canonicalText(rule)))
+      .filter((rule) => mayCause(asApproved.program, rule.harm) && !known.has(canonicalText(rule)))
       .map(({ name }) => `The policy's rule "${name}" is new or has changed.`),
     ...lapsedApprovals(request, policy, entry, inventory),
-    ...(loaded.program.effect === 'read' || loaded.isBackup ? [] : [...request.seen, ...lateness(request)]),
+    ...(asApproved.program.effect === 'read' || asApproved.isBackup
+      ? []
+      : [...request.seen, ...lateness(request)]),
   ]
+  // A new question needs a new plan, which is made from the current files.
+  const loaded = changes.length > 0 ? current : asApproved
   const difference = edits.length > 0 ? shownDifference(before, loaded) : []
   const admission = entry?.admitted && { target, requirements, digest: digestOfInputs(loaded) }
   const rechecked: NewEvent = {
@@ -67,7 +75,9 @@ export async function recheckRun(request: RecheckRequest, parts: WorkerParts): P
     data: { ask, changes, ...defined({ admission }) },
   }
   const events = [
-    ...(edits.length > 0 ? [await reloadEvent(request, loaded, difference, parts)] : []),
+    ...(edits.length > 0 || loaded.hash !== hash
+      ? [await reloadEvent(request, loaded, difference, parts)]
+      : []),
     rechecked,
   ]
   await environment.record.append(events)
@@ -96,14 +106,7 @@ async function loadAgain(
     throw new InputError('It would now lock another cluster or other hosts. Schedule it again.')
   if (mayLoseDataUnasked(loaded.program))
     throw new InputError(`${program.name} has been edited, and can now lose data without asking.`)
-  // A comment moves the lines of the steps, and so changes the hash. The run keeps the program that was approved.
-  const isAsApproved = loaded.hash !== before.hash && differenceOf(before, loaded)?.length === 0
-  const approved = isAsApproved && {
-    program,
-    hash: before.hash,
-    ...defined({ runbookHash: before.runbookHash }),
-  }
-  return { ...loaded, ...approved, ...defined({ roles, needsOwner, scheduled }) }
+  return { ...loaded, ...defined({ roles, needsOwner, scheduled }) }
 }
 
 const isSame = (one: unknown, other: unknown): boolean => canonicalText([one]) === canonicalText([other])

@@ -142,9 +142,13 @@ export function expired(approval: Approval): StepFailure {
 /** Returns the failure for a rejection, such as `rejected by ada: too late`. */
 export function rejected({ manual, window }: Approval, { by, reason }: Decision): StepFailure {
   if (window)
-    return new StepFailure('refused', `${by} chose not to wait for the next opening${afterColon(reason)}`, {
-      guard: 'window',
-    })
+    return new StepFailure(
+      'refused',
+      `${by} ${window.isPause ? 'chose not to wait for the next opening' : 'rejected the emergency'}${afterColon(reason)}`,
+      {
+        guard: 'window',
+      },
+    )
   if (manual)
     return new StepFailure('unknown', `${by} reported that it could not be done${afterColon(reason)}`)
   return refused('rejected', `rejected by ${by}${afterColon(reason)}`)

@@ -239,10 +239,14 @@ export class Forward implements Direction {
       return askForDecision(this.#run, build, this.phase)
     }
     const endsRun = ({ kind }: Decision) => kind === 'rollback' || kind === 'abort'
+    const { rejection: earlier } = this.#run
     const askOnce = async (question: SharedQuestion): Promise<Decision> => {
+      const { rejection } = this.#run
+      if (question.sharesRejection && rejection && rejection !== earlier) return rejection
       if (question.isAnswered()) return { kind: 'approve', by: '', reason: '' }
       const decision = await ask()
       if (decision.kind === 'approve') question.approved(decision)
+      if (decision.kind === 'reject' && question.sharesRejection) this.#run.rejection = decision
       return decision
     }
     const decision = await this.#whileOthersWait(failed, shared ? () => askOnce(shared) : ask, endsRun)

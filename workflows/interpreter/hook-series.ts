@@ -64,7 +64,7 @@ export class HookSeries {
       const failure = await this.#runOne(hook, occasion)
       if (failure && !occasion.goesOn) return { failure }
       if (failure)
-        this.warn(`The ${failure.summary} failed: ${shortened(failure.why, 300)} ${failure.advice}`)
+        this.warn(`The ${failure.summary} failed: ${shortened(failure.why, 300)}\n${failure.advice}`)
     }
     return { outputs: this.close(occasion) }
   }

@@ -307,10 +307,12 @@ test('a hook of a healthy cluster cannot be skipped, even if the step can', asyn
   ])
 })
 
-test('parallel branches share one approval of an emergency', async () => {
+test('parallel branches share one answer about an emergency', async () => {
   const steps = `{ parallel: [${command('a')}, ${command('a')}] }, ${stop('h9')}`
   const { log } = await play(steps, { closesAfter: '', decide: ['approve'] })
   expect(log).toBe(`?approval, ${open}, a, a, stop h9, close T-1 done`)
+  const rejected = await play(steps, { closesAfter: '', decide: ['reject'] })
+  expect(rejected).toMatchObject({ kind: 'failed', log: '?approval' })
 })
 
 test('parallel branches share one hook before the run, and one decision about it', async () => {
@@ -325,7 +327,7 @@ test.each([
     'a failed last hook',
     stop('h9'),
     { fails: { close: 1 } },
-    /hook close after the run failed: .*`quorate run close -i ticket=T-1 -i outcome=done`/,
+    /hook close after the run failed: [^]*`quorate run close -i ticket=T-1 -i outcome=done`/,
   ],
   ['hooks that were left out', start('h1'), { down: ['h1', 'h2'] }, /beforeRun hooks were left out/],
 ])('the run warns of %s', async (_name, steps, story, warning) => {

@@ -34,6 +34,8 @@ export interface Run {
   early?: { readonly isOpen: boolean; readonly waiting: Waiting; withdraw(): Promise<void> } | undefined
   watch?: Watch | undefined
   hooks?: Hooks | undefined
+  /** The latest rejection of a question that `sharesRejection`. */
+  rejection?: Decision
   report(phase: RunPhase, waiting?: Waiting): void
 }
 
@@ -127,6 +129,8 @@ export interface Direction {
 export interface SharedQuestion {
   isAnswered(): boolean
   approved(decision: Decision): void
+  /** If set, a rejection also answers the branches that are waiting to ask. */
+  readonly sharesRejection?: true
 }
 
 /** An action call, with the step and the run that make it. */

@@ -92,6 +92,7 @@ export async function pauseForWindow(at: CallAt, why: string): Promise<void> {
     )
     await direction.ask(at, call.summary, question, {
       isAnswered: () => isOverridden(run),
+      sharesRejection: true,
       approved({ by, reason: comment }) {
         const { step, summary } = call
         const override = { guard: 'window', by, comment, reason: run.override?.reason ?? comment }
