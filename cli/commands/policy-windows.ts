@@ -18,7 +18,7 @@ export const policyWindows: Command = {
     inventory: inventoryFlag,
   },
   async run({ flags, terminal, environment, print }) {
-    const { ruleStatesOf } = await import('../../dsl/policy/rule-states.ts')
+    const { ruleStatesOf } = await import('../files/policy-parts.ts')
     const { unmatchedTerms } = await import('../../dsl/policy/unmatched.ts')
     const { loadLocalRunbooks } = await import('../files/runbook-files.ts')
     const at = flags.text('at') ?? new Date().toISOString()

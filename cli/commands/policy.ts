@@ -30,10 +30,9 @@ Example: quorate policy check ada run ${systemOf().runbooks.backup} --cluster pr
   positionals: { min: 3, max: 3 },
   async run({ positionals: [who = '', action, runbook = ''], flags, terminal, environment, print }) {
     const { permit, requirementsFor, targetOf, wishText } = await import('../../dsl/policy/permit.ts')
-    const { governs } = await import('../../dsl/policy/policy.ts')
+    const { closureOf, governs } = await import('../files/policy-parts.ts')
     const { abilities, standings } = await import('../../dsl/policy/rules.ts')
     const { unmatchedTerms } = await import('../../dsl/policy/unmatched.ts')
-    const { closureOf } = await import('../../dsl/policy/windows.ts')
     const ability = abilities.find((one) => one === action)
     if (ability === undefined)
       throw new UsageError(`Invalid action "${action}": expected one of ${abilities.join(', ')}.`)
