@@ -65,7 +65,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   [
     'run.rechecked',
     { ask: 1, changes: ['It is late.'] },
-    'the scheduled run must be approved again: It is late.',
+    'the earlier approvals no longer count: It is late.',
   ],
   ['run.planned', { plan: 'ab'.repeat(32), fingerprint: {} }, 'the run is executing plan abababababab'],
   ['run.measured', { availability: {} }, `the cluster's availability was measured`],

@@ -89,11 +89,15 @@ test.each<[string, SentDecision, RegExp]>([
     { ...good, argument: decision.argument },
     /^This run accepts only signed decisions\. .*QUORATE_KEY/,
   ],
-  ['a stranger', sent(stranger), /"stranger" is not in this run's policy, which lists chat and ada/],
+  [
+    'a stranger',
+    sent(stranger),
+    /"stranger" is not in the policy that applies to this run, which lists chat and ada/,
+  ],
   [
     'a name every object has',
     sent({ ...chat, sign: () => ({ ...signature, signer: 'constructor' }) }),
-    /not in this run's policy/,
+    /not in the policy that applies to this run/,
   ],
   [
     'a stranger in the name of another',
@@ -113,7 +117,7 @@ test.each<[string, SentDecision, RegExp]>([
 test('a policy may accept unsigned decisions, but never invalid signatures', () => {
   const lax: Policy = { ...policy, unsigned: 'accept' }
   expect(checkSignature({ ...good, argument: { by: 'ada' }, policy: lax })).toEqual({ ok: true })
-  expect(whyOf({ ...sent(stranger), policy: lax })).toMatch(/not in this run's policy/)
+  expect(whyOf({ ...sent(stranger), policy: lax })).toMatch(/not in the policy that applies to this run/)
 })
 
 test.each([undefined, { roles: {}, decisions: {} }])('without signers, no signature is needed', (none) => {
