@@ -100,7 +100,7 @@ export interface WatchPorts {
   show(down: readonly DownMember[]): void
 }
 
-/** What the executor must know about a run to decide whether a closed window holds its step back. */
+/** The facts from which the executor decides whether a closed window blocks a step. */
 export interface WindowFacts {
   /** Set if the diagnosis recommended the runbook before the run had changed anything. */
   readonly isRepair?: boolean

@@ -13,7 +13,7 @@ export interface EarlierApproval {
   /** The step that the plan foresaw. Missing if only the policy or a change made the run ask. */
   readonly step?: string
   readonly terms: Pick<Approval, 'by' | 'people' | 'notRequester' | 'harm' | 'required'>
-  /** What the step said. */
+  /** The question's text and consequences. */
   readonly shown?: Pick<Approval, 'message' | 'consequences'>
   readonly approvers: readonly Approver[]
 }

@@ -23,7 +23,7 @@ export interface HookFailure {
   readonly id: string
   readonly event: HookEvent
   readonly summary: string
-  /** What to do if the run goes on without the hook. */
+  /** The advice to show if the run continues without the hook. */
   readonly advice: string
   readonly why: string
   /** True if the hook's failed step is `skippable`. */

@@ -267,7 +267,7 @@ const stories: [name: string, steps: string, story: Story, log: string][] = [
     `${open}, ${one}, ?approval, ${two}, close T-1 done`,
   ],
   [
-    'a window that closes during a drain, which cannot be taken back',
+    'a window that closes during a drain, with a failed hook after it',
     `${stop('h1')}, ${start('h1')}`,
     { closesAfter: 'drain m1', fails: { return: 1 }, decide: ['retry', 'opens'] },
     `${open}, drain m1, !return m1 h1, ?hook-failed, return m1 h1, ?approval, ${one}, close T-1 done`,

@@ -36,7 +36,7 @@ export async function callWithOverrides(at: CallAt): Promise<Json> {
       if (error.guard === 'window') {
         await pauseForWindow(at, error.message)
         refuseAfterRemedy(run, call)
-        // What an approver saw before the pause may no longer hold.
+        // Overrides that were approved before the pause may be out of date.
         overrides.length = 0
         continue
       }

@@ -8,7 +8,7 @@ import { escaped } from './escaped.ts'
 import { StepFailure, WindowChanged } from './failure.ts'
 import type { CallAt, Run } from './run.ts'
 
-/** What a run does about the policy's maintenance windows and freezes. The executor decides which steps they hold. */
+/** Pauses a run for the policy's maintenance windows and freezes. The executor decides which steps they block. */
 
 /**
  * Finds out whether the run is a repair. Its own changes can cause urgent findings, so this comes before the first. A

@@ -39,7 +39,7 @@ export async function requireSameCluster({ id, key, cluster }: RunIdentity): Pro
   )
 }
 
-/** Says how a cluster differs from a plan, one sentence each. Not knowing counts as a difference. */
+/** Lists the differences between a cluster and a plan. An unreadable cluster counts as different. */
 export async function changesSincePlan({ cluster, fingerprint: planned }: Plan): Promise<readonly string[]> {
   if (cluster === undefined) return []
   const changesNow = async (): Promise<readonly string[]> => {

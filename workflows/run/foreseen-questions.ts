@@ -91,7 +91,7 @@ function harmToApprove({ steps, verdict, cluster = '' }: ForeseenPlan, { program
   return kind && requiresApproval(kind, requirements) ? ({ cluster, kind } satisfies Harm) : undefined
 }
 
-/** What a run asks after a change if its plan has no question. */
+/** The question that a run asks after a change if its plan has none. */
 export const startNowQuestion: ForeseenQuestion = { summary: 'start the run now', text: '', terms: {} }
 
 /** Says when the run would start, and what has changed if it asks again. */
