@@ -30,17 +30,18 @@ export const allActionsOf = cached((program: Program): Program['actions'] =>
   Object.assign({}, ...hooksOf(program).map((hook) => hook.program?.actions), program.actions),
 )
 
+const occasionOf = (event: HookEvent, member = 'each member'): string =>
+  `${event.startsWith('before') ? 'before' : 'after'} ${event.endsWith('Run') ? 'the run' : member}`
+
 /** `hook drain before etcd-1` */
-export function hookSummary({ name, event }: Pick<KeyedHook, 'name' | 'event'>, member = 'each member') {
-  const when = event.startsWith('before') ? 'before' : 'after'
-  return `hook ${name} ${when} ${event.endsWith('Run') ? 'the run' : member}`
-}
+export const hookSummary = ({ name, event }: Pick<KeyedHook, 'name' | 'event'>, member?: string): string =>
+  `hook ${name} ${occasionOf(event, member)}`
 
 /** Names a program's hooks in one sentence, for those who approve it. Returns undefined if it has none. */
 export function hooksText(program: Program): string | undefined {
   const parts = hookEvents.flatMap((event) => {
     const names = hooksOf(program, event).map(({ name }) => name)
-    return names.length === 0 ? [] : hookSummary({ name: listed(names), event }).replace('hook ', '')
+    return names.length === 0 ? [] : `${listed(names)} ${occasionOf(event)}`
   })
   const mayBeDown = program.quorum === 'lost' && hooksOf(program, 'beforeRun', 'beforeMember').length > 0
   const proviso = mayBeDown ? ' None runs while the cluster is down.' : ''

@@ -1,6 +1,5 @@
 import { InputError } from '../../activities/common/failure.ts'
 import { everyStep } from '../../dsl/program/every-step.ts'
-import { harmKinds } from '../../dsl/program/harm.ts'
 import type { ApproveStep, Program } from '../../dsl/program/program.ts'
 import { parseStartTime } from '../../dsl/program/start-time.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -31,14 +30,18 @@ export function startTimeOf(
 export const mayLoseDataUnasked = ({ steps }: Pick<Program, 'steps'>): boolean =>
   everyStep(steps).some((step) => step.kind === 'approve' && step.inAdvance && mayCoverLoss(step))
 
-/** An expression counts unless it names the kinds of impact that it chooses from. */
+/** An expression counts unless it only chooses between two other kinds of impact, written as literals. */
 function mayCoverLoss({ covers, consequences = [] }: ApproveStep): boolean {
   const isLoss = consequences.some(({ value }) => {
     const kind = value.kind === 'map' ? value.entries['kind'] : undefined
     return kind?.kind === 'literal' && kind.value === 'loss'
   })
   if (isLoss || covers === undefined) return isLoss
-  const written = JSON.stringify(covers.kind === 'map' ? covers.entries['kind'] : covers)
-  const named = harmKinds.filter((kind) => written.includes(`"${kind}`) || written.includes(`'${kind}'`))
-  return named.length === 0 || named.includes('data-loss')
+  const kind = covers.kind === 'map' ? covers.entries['kind'] : covers
+  const source = kind?.kind === 'expression' ? kind.expression.source.trim() : ''
+  const choices =
+    kind?.kind === 'literal'
+      ? [kind.value]
+      : /^[^?]+\?\s*["']([a-z-]+)["']\s*:\s*["']([a-z-]+)["']$/.exec(source)?.slice(1)
+  return choices?.includes('data-loss') ?? true
 }

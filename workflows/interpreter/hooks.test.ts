@@ -47,10 +47,15 @@ interface Story {
   readonly cuts?: boolean
   /** The window closes after this command. */
   readonly closesAfter?: string
+  /** The run's first observation reached no member, and so does its last. */
+  readonly isBlind?: true
 }
 
 /** Runs steps on three simulated members. `move` puts m1 on h4, and `remove` takes it out of the inventory. */
-async function play(steps: string, { down = [], fails = {}, decide = [], cuts, closesAfter }: Story = {}) {
+async function play(
+  steps: string,
+  { down = [], fails = {}, decide = [], cuts, closesAfter, isBlind }: Story = {},
+) {
   const program = { ...compile(`inputs: { cluster: { type: cluster } }\nsteps: [${steps}]`), hooks }
   const hosts = new Map(['1', '2', '3'].map((n) => [`m${n}`, `h${n}`]))
   const stopped = new Set(down)
@@ -122,7 +127,9 @@ async function play(steps: string, { down = [], fails = {}, decide = [], cuts, c
         ...standing(),
         ...(windowsFor && isClosed && { whyClosed: 'No.' }),
       }),
-      lastSeen: () => undefined,
+      lastSeen: () =>
+        isBlind && standing().members.map((member) => ({ ...member, healthy: false, serves: 'unknown' })),
+      ...(isBlind && { observe: () => Promise.reject(new StepFailure('refused', 'No answer.')) }),
     },
   }
   const given = { inputs: { cluster: 'demo' }, run: { id: 'r-1', runbook: 'a-book', startedAt: '' } }
@@ -305,6 +312,13 @@ test('a hook of a healthy cluster cannot be skipped, even if the step can', asyn
   expect(waits).toMatchObject([
     { offers: ['retry', 'abort'], failure: { code: 'hook-failed', summary: 'hook drain before m1' } },
   ])
+})
+
+test('members that did not respond earlier are still drained, and a missing observation is reported', async () => {
+  const { log, warnings, calls } = await play(`${stop('h1')}, ${start('h1')}`, { isBlind: true })
+  expect(log).toBe(`${open}, drain m1, stop h1, start h1, close T-1 done`)
+  expect(warnings[0]).toMatch(/could not be checked at the end/)
+  expect(calls.filter(({ windows }) => windows?.isRepair)).toEqual([])
 })
 
 test('parallel branches share one answer about an emergency', async () => {

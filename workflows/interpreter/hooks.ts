@@ -119,6 +119,8 @@ export class RunHooks implements Hooks {
       untilMs: isDown ? this.#run.ports.now() + whileDownMs : undefined,
     }
     if (standing && !isDown) await this.#return(standing, place)
+    if (this.#atEnd === undefined && this.#has('afterMember'))
+      series.warn('The members could not be checked at the end, so an afterMember hook may not have run.')
     const left = series.state.out.map(({ member }) => member)
     if (left.length > 0 && this.#has('afterMember'))
       series.warn(
@@ -152,7 +154,11 @@ export class RunHooks implements Hooks {
   /** Makes sure that a change will not be refused, so that approvals and guards come before its hooks. */
   async #assess({ call }: CallAt, isCleanUp: boolean): Promise<Assessment | null> {
     // The run's last observation may be from before the members that it has started since.
-    const isDown = this.#series.state.inService ? call.quorum === 'lost' : looksDown(this.#ports, call)
+    // A disruption is never judged by it, because a member would then be stopped without its hooks.
+    const isDisruption = this.#run.program.actions[call.action]?.effect === 'disrupt'
+    const isFirstLook =
+      this.#series.state.inService === undefined && (!isDisruption || call.quorum === 'lost')
+    const isDown = isFirstLook ? looksDown(this.#ports, call) : call.quorum === 'lost'
     if (isDown) return { members: [], isDown }
     return this.#ports.assess(call).catch((error: unknown) => {
       if (!isCleanUp) throw error

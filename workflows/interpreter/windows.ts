@@ -24,7 +24,8 @@ export function examineForWindows(at: CallAt): Promise<void> | undefined {
 async function examine(at: CallAt, ports: ProcessPorts): Promise<void> {
   const { run, call, direction } = at
   const keep = (isRepair = false) => void (run.memory.windows = { ...run.memory.windows, isRepair })
-  if (looksDown(ports, call)) return keep(true)
+  // The members may only have been unreachable, so this alone exempts nothing but a recovery.
+  if (looksDown(ports, call)) return keep(run.program.quorum === 'lost')
   const waits = ports.waitsAtStart && !direction.undo && !direction.ignoresCancel
   for (;;) {
     const seen = await diagnose(ports, waits ? hostsNamedBy(call.with) : undefined)

@@ -288,7 +288,8 @@ async function runOnce(
     await requirePreconditions(prepared, context)
     const overridden = await runGuards(action, prepared, context, execution.environment)
     const late = await guardWindow({ action, prepared, request }, context, attempt.whyClosed, overridden)
-    if (attempt.isAssessment) return { name: 'action.done', output: await assess(prepared, context) }
+    if (attempt.isAssessment)
+      return { name: 'action.done', output: await assess(prepared, context, overridden.length === 0) }
     await recordGuard(execution, prepared, [...overridden, ...late])
     return { name: 'action.done', output: asJson(await prepared.run(own)) }
   } finally {
@@ -296,8 +297,12 @@ async function runOnce(
   }
 }
 
-const assess = async (prepared: PreparedAction, context: ActionContext): Promise<Json> =>
-  asJson({ ...(await observeStanding(context)), target: targetMember(prepared, context) })
+async function assess(prepared: PreparedAction, context: ActionContext, hasPassed: boolean): Promise<Json> {
+  const [seen, target] = [await observeStanding(context), targetMember(prepared, context)]
+  // The guards have just confirmed a quorum, so a member that fails to respond now must not cancel the drain.
+  const hasQuorum = hasPassed && target !== undefined && context.quorum === 'kept' && seen.members.length > 1
+  return asJson({ ...seen, isDown: seen.isDown && !hasQuorum, target })
+}
 
 /** Guards can run the commands of a custom kind, but only the step's own commands belong in its log. */
 const withStepLog = ({ record }: ActionExecution, context: ActionContext): ActionContext => ({

@@ -19,7 +19,7 @@ export async function observeStanding(
     )
     if (isAwaited && performance.now() - startMs < (awaited?.patienceMs ?? 0)) continue
     if (!diagnose) return standing
-    return { ...standing, isRecommended: standing.isDown || (await isRecommended(context, cluster)) }
+    return { ...standing, isRecommended: !standing.isDown && (await isRecommended(context, cluster)) }
   }
 }
 
