@@ -2,7 +2,7 @@
 inputs: { cluster: demo, hosts: [host-2, host-3], ask: false }
 
 given:
-  etcd.member.plan: { problems: [], steps: [], text: '' }
+  etcd.member.plan: { problems: [], steps: [], text: '', margin: 1 }
   service.status: { peerPort: open }
   etcd.destination.check: { problems: [], otherVersion: false }
 

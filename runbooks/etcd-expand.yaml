@@ -69,6 +69,7 @@ steps:
           text: >-
             grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members, on
             ${{ steps.plan.steps.map(s, s.host).join(', ') }}.
+        - { if: steps.plan.margin < 1, kind: warning, text: no failure will be tolerated afterwards. }
         - { kind: undo, text: Use etcd-shrink to undo this. }
       message: ${{ steps.plan.text }}
   - id: address

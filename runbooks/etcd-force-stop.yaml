@@ -40,6 +40,7 @@ steps:
           text: back up every cluster that is serving, and stop etcd on ${{ vars.hosts.join(', ') }}.
         - { kind: effect, code: outage, text: '${{ inputs.cluster }} is down until it is recovered.' }
         - kind: note
+          brief: what happens to the data
           text: No data is changed. If you then bring back other data, the writes served now remain in that backup.
       message: >-
         ${{ steps.before.advice[0] }}

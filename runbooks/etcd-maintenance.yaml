@@ -142,6 +142,7 @@ steps:
             - { kind: change, text: 'defragment the members of ${{ inputs.cluster }}, one at a time.' }
             - ${{ steps.latest.forecast }}
             - kind: note
+              brief: accepting this in advance
               text: >-
                 To accept this in advance, set acknowledgeLeases=true. See "Accept long pauses for unattended
                 defragmentation" in CHANGELOG.md.

@@ -103,6 +103,7 @@ steps:
             : "If a step fails, you can roll back to the old settings." }}
         - if: vars.weakens && !steps.plan.stopsWrites
           kind: note
+          brief: approving in advance
           text: To approve in advance, set approved=true. See "Approve settings that weaken etcd" in CHANGELOG.md.
   - set: { warnings: '${{ steps.plan.warnings }}', moved: '${{ [""].take(0) }}' }
   - name: compare the quota with the database again # It may have grown while the question was open.

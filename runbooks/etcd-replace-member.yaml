@@ -104,6 +104,8 @@ steps:
       consequences:
         - ${{ steps.clients.consequences }}
         - { kind: change, text: '${{ steps.plan.steps[0].text }}' }
+        - kind: effect
+          text: 'Failure tolerance: ${{ steps.before.margin }} now, ${{ steps.plan.lowest }} at its lowest.'
         - { kind: undo, text: Removing a member cannot be undone. }
   - name: announce the new client endpoints
     if: steps.clients.consequences.exists(c, c.code == "no-endpoint-remains")

@@ -105,6 +105,7 @@ steps:
                 etcd's cluster version will then be ${{ steps.ready.clusterVersion }}, and only etcd-downgrade
                 can undo that.
             - kind: note
+              brief: returning to the old version
               text: To return the other members to ${{ member.version }} now, reject this request and choose rollback.
       - call: etcd.hand-over
       - call: etcd.stop

@@ -10,6 +10,7 @@ given:
   etcd.member.plan:
     problems: []
     lowest: 1
+    margin: 1
     voters: 3
     text: the plan
     steps: [{ member: etcd-5, from: host-5, text: first }, { member: etcd-4, from: host-4, text: second }]
@@ -28,6 +29,12 @@ tests:
         - inventory.remove: { member: etcd-5 }
         - etcd.member.remove: { member: etcd-4, margin: 0 }
       outputs: { plan: the plan, removed: [etcd-5, etcd-4], members: [etcd-1, etcd-2, etcd-3], voters: 3, margin: 1 }
+
+  - name: the question warns if no failure will be tolerated
+    inputs: { ask: true }
+    given: { etcd.member.plan: { margin: 0 } }
+    decide: [reject: consent]
+    expect: { end: failed, waits: [{ at: consent, message: 'WARNING: no failure will be tolerated' }] }
 
   - name: a confirmation holds only for its host
     inputs: { acknowledgeUnreachable: [host-5] }

@@ -80,11 +80,15 @@ steps:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
       consequences:
+        - { if: steps.plan.margin < 1, kind: warning, text: no failure will be tolerated afterwards. }
         - ${{ steps.clients.consequences }}
         - kind: change
           text: >-
             shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members,
             removing ${{ steps.plan.steps.map(s, s.member).join(', ') }}.
+        - if: steps.plan.margin >= 1
+          kind: effect
+          text: 'Failure tolerance: ${{ steps.before.margin }} now, ${{ steps.plan.margin }} afterwards.'
         - { kind: undo, text: 'A removal cannot be undone, but members can be added again.' }
       message: ${{ steps.plan.text }}
   - id: shrink

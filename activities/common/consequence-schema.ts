@@ -9,11 +9,12 @@ export const consequenceList = z
       code: z.string().describe('Identifies the consequence'),
       text: z.string().describe('The consequence in full'),
       brief: z.string().describe('The same in a few words; "" if `text` is short'),
+      none: z.literal(true).exactOptional().describe('Set for a `loss` that says that nothing is lost'),
     }),
   )
   .describe('For the `consequences` of an `approve` step')
 
-export type FoundConsequence = Required<Consequence>
+export type FoundConsequence = Consequence & Required<Pick<Consequence, 'code' | 'brief'>>
 
 /** Returns a list with the consequence, or an empty one if it has no text. */
 export const consequence = (

@@ -118,8 +118,6 @@ describe('a run as lines', () => {
       'Waiting for an approval for 5.0 s:',
       '  quorate approve kfwtz  approve and continue; --comment TEXT adds a comment',
       '  quorate reject kfwtz   decline; the step fails; --comment TEXT adds a comment',
-      '  quorate abort kfwtz    stop the run and leave everything as is',
-      '  quorate show kfwtz     review the details first',
     ])
   })
 

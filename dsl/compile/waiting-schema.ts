@@ -38,7 +38,9 @@ const revision = (meaning: string) =>
 const consequence = z.strictObject({
   kind: z.string().describe(`${consequenceKinds.join(', ')}, or an expression that returns one of them.`),
   text: z.string().describe('The consequence, as plain text. If it is empty, the consequence is left out.'),
-  brief: text.describe('A few words that replace `text` in the short form.').optional(),
+  brief: text
+    .describe('A few words that replace `text` in the short form. For a note, its subject.')
+    .optional(),
   code: text.describe('A name for the consequence, so that the run does not ask about it twice.').optional(),
   if: z.string().describe('A condition. If it is false, the consequence is left out.').optional(),
 })

@@ -19,10 +19,12 @@ export type Consequence = {
   readonly kind: ConsequenceKind
   /** Plain text for the long form. */
   readonly text: string
-  /** Replaces `text` in the short form. */
+  /** Replaces `text` in the short form. For a note, it is the subject that the last line names. */
   readonly brief?: string
   /** Identifies the consequence within a run, so that the run does not ask about it twice. */
   readonly code?: string
+  /** Set by an action for a `loss` that says that nothing is lost. */
+  readonly none?: true
 }
 
 export const mostConsequences = 100
@@ -35,14 +37,22 @@ const longestCode = 100
 /** Reads a consequence or a list of them, omitting those without text. Throws for any other value. */
 export function consequencesIn(value: Json): readonly Consequence[] {
   return [value].flat().flatMap((entry: unknown): readonly Consequence[] => {
-    const { kind: named, text, brief = '', code = '' } = recordOf(entry)
+    const { kind: named, text, brief = '', code = '', none } = recordOf(entry)
     const kind = consequenceKinds.find((one) => one === named)
     if (kind === undefined) throw new Error(`its "kind" must be one of ${consequenceKinds.join(', ')}`)
     if (typeof text !== 'string' || typeof brief !== 'string' || typeof code !== 'string')
       throw new Error('its "text", "brief" and "code" must be strings')
     if (code.length > longestCode) throw new Error(`its "code" must be at most ${longestCode} characters`)
     if (text.trim() === '') return []
-    return [{ kind, text: text.trim(), ...(brief.trim() && { brief: brief.trim() }), ...(code && { code }) }]
+    return [
+      {
+        kind,
+        text: text.trim(),
+        ...(brief.trim() && { brief: brief.trim() }),
+        ...(code && { code }),
+        ...(none === true && { none }),
+      },
+    ]
   })
 }
 

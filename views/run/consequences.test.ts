@@ -20,7 +20,7 @@ const lists = fc
   )
 
 const numbersIn = (lines: readonly string[]) =>
-  lines.flatMap((line) => /#(\d+)/.exec(line)?.[1] ?? []).map(Number)
+  lines.flatMap((line) => /^(?:[A-Za-z ]+: )?#(\d+)/.exec(line)?.[1] ?? []).map(Number)
 const isRisk = ({ kind }: Consequence) => kind === 'warning' || kind === 'loss'
 
 test('the long form has every consequence once and in full, and nothing else', () => {
@@ -42,12 +42,26 @@ test('the short form fits a phone, keeps the order of the long form, and counts 
       const whole = numbersIn(short.filter((line) => !line.endsWith('…')))
       const others = all.filter((_, at) => !whole.includes(at))
       const risks = others.filter(isRisk).length
-      const including = risks === 0 ? '' : `, including ${risks} WARNING${risks === 1 ? '' : 'S'}`
+      const first = risks === 0 ? '[^\\d]' : `${risks} WARNING${risks === 1 ? '' : 'S'}[,.]`
       expect(short.slice(shown.length)).toEqual(
-        others.length === 0 ? [] : [`${others.length} more in the details${including}.`],
+        others.length === 0 ? [] : [expect.stringMatching(`^${others.length} more in the details: ${first}`)],
       )
     }),
   )
+})
+
+test.each<[readonly Omit<Consequence, 'text'>[], string]>([
+  [[{ kind: 'note', brief: 'client endpoints' }], '1 more in the details: client endpoints.'],
+  [
+    [{ kind: 'note', code: 'returning-hosts' }, { kind: 'note' }],
+    '2 more in the details: returning hosts, notes.',
+  ],
+  [
+    ['a', 'b', 'c'].map((name) => ({ kind: 'note', brief: `the settings of member ${name}` })),
+    '3 more in the details: the settings of member a, the settings of member b, …',
+  ],
+])('the last line says what the hidden lines are about: %j', (hidden, line) => {
+  expect(shortForm(hidden.map((one) => ({ ...one, text: 'long' })))).toEqual([line])
 })
 
 test('a line break in a text does not start another consequence', () => {

@@ -1,6 +1,6 @@
 import { type Consequence, type ConsequenceKind, consequenceKinds } from '../../dsl/program/consequence.ts'
 import { countOf } from '../../dsl/util/text.ts'
-import { rowsOf, withinRows } from './lines.ts'
+import { rowsOf, type Tone, withinRows } from './lines.ts'
 
 /** Builds the short and the long form of a question from the same consequences. */
 
@@ -43,12 +43,13 @@ function inOrder(all: readonly Consequence[]) {
   return consequenceKinds.flatMap((kind) =>
     all
       .filter((one) => one.kind === kind)
-      .map(({ text, brief }, at) => {
+      .map((one, at) => {
+        const { text, brief } = one
         const label = labels[kind]?.[at === 0 ? 0 : 1] ?? ''
         const isEssential = at === 0 && essential.has(kind)
         const whole = unbroken(label + (brief || text))
         const short = withinRows(whole, rowsEach)
-        return { kind, isEssential, long: unbroken(label + text), short, isCut: short !== whole }
+        return { ...one, isEssential, long: unbroken(label + text), short, isCut: short !== whole }
       }),
   )
 }
@@ -68,10 +69,44 @@ export function shortForm(all: readonly Consequence[]): readonly string[] {
     shown.add(line)
   }
   const others = lines.filter((line) => !shown.has(line) || line.isCut)
-  const warnings = others.filter(({ kind }) => kind === 'warning' || kind === 'loss').length
-  const including = warnings === 0 ? '' : `, including ${countOf(warnings, 'WARNING', 'WARNINGS')}`
   return [
     ...lines.filter((line) => shown.has(line)).map(({ short }) => short),
-    ...(others.length === 0 ? [] : [`${others.length} more in the details${including}.`]),
+    ...(others.length === 0 ? [] : [countLine(others)]),
   ]
 }
+
+const isRisk = ({ kind }: Consequence): boolean => kind === 'warning' || kind === 'loss'
+
+/** Counts consequences, and names as many of their subjects as fit, the most severe first. */
+function countLine(others: readonly Consequence[]): string {
+  const risks = others.filter(isRisk).length
+  const rest = [...precedence, 'note'].flatMap((kind) =>
+    others.filter((one) => one.kind === kind && !isRisk(one)),
+  )
+  const subjects = [
+    ...(risks === 0 ? [] : [countOf(risks, 'WARNING', 'WARNINGS')]),
+    ...new Set(rest.map(subjectOf)),
+  ]
+  const naming = (count: number) =>
+    `${others.length} more in the details: ${subjects.slice(0, count).join(', ')}${count < subjects.length ? ', …' : '.'}`
+  const fitting = subjects.map((_, at) => naming(at + 1)).findLast((line) => rowsOf(line) <= countRows)
+  return fitting ?? withinRows(naming(1), countRows)
+}
+
+function subjectOf({ kind, brief, code = '' }: Consequence): string {
+  const name = unbroken(code.replaceAll('-', ' '))
+  if (kind === 'note') return unbroken(brief ?? '').replace(/\.$/, '') || name || 'notes'
+  if (kind === 'effect') return name || 'side effects'
+  if (kind === 'undo') return 'whether it can be undone'
+  return kind === 'confirmation' ? 'what you confirm' : `the ${kind}`
+}
+
+/** Returns the tone of each line of both forms that must stand out. */
+export const tonesOfLines = (all: readonly Consequence[]): ReadonlyMap<string, Tone> =>
+  new Map(
+    inOrder(all)
+      .filter((one) => isRisk(one) && !one.none)
+      .flatMap(({ kind, long, short }) =>
+        [long, short].map((line) => [line, kind === 'loss' ? 'bad' : 'warn'] as const),
+      ),
+  )

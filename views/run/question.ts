@@ -4,6 +4,8 @@ import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { Approval, Borrower, DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
+import type { Consequence } from '../../dsl/program/consequence.ts'
+import { tonesOfLines } from './consequences.ts'
 import { item, type Line, linesOf, lineText, rowsOf, text, textLines, toned, withinRows } from './lines.ts'
 import { markdownLines } from './markdown.ts'
 import { requestLines } from './request.ts'
@@ -29,9 +31,8 @@ export const mostRows = 12
 
 export function questionView(waiting: Waiting) {
   const { approval, offers, lentTo, terms = [] } = waiting
-  // Emergency access needs a personal key and a reason, which no button has.
-  const plain = offers.filter((kind) => kind !== 'approve' || !approval?.window)
-  const choices = lentTo ? [] : plain.map((kind) => choiceOf(waiting, kind))
+  const own = offers.filter((kind) => !approval || isAnswerTo(approval, kind))
+  const choices = lentTo ? [] : own.map((kind) => choiceOf(waiting, kind))
   const [title, how] = [titleOf(waiting), lentTo ? lentText(lentTo) : howOf(waiting, choices)]
   return {
     title,
@@ -47,6 +48,13 @@ export function questionView(waiting: Waiting) {
     choices,
   }
 }
+
+/**
+ * A run also accepts `rollback` and `abort` while it asks, but they do not answer the question. Emergency access needs a
+ * personal key and a reason, which no button has.
+ */
+const isAnswerTo = (approval: Approval, kind: DecisionKind): boolean =>
+  kind === 'reject' || (kind === consentTo(approval) && !approval.window)
 
 const lentText = ({ by, runbook, run }: Borrower): string =>
   `${by} is running ${runbook} under this run's lock (${run}). Decide once it has ended.`
@@ -101,13 +109,15 @@ interface QuestionText {
  */
 function approvalText(
   { note }: Waiting,
-  { brief, message, markdown, edit, difference = edit?.difference }: Approval,
+  { brief, message, markdown, consequences, edit, difference = edit?.difference }: Approval,
 ): QuestionText {
   // The Markdown of a long question is truncated earlier than its plain message.
-  const whole = markdown === '' || markdown.endsWith('…') ? textLines(message) : markdownLines(markdown)
+  const isPlain = markdown === '' || markdown.endsWith('…')
+  const whole = withTones(isPlain ? textLines(message) : markdownLines(markdown), consequences)
   const noted = note === undefined ? [] : [toned('warn', note)]
   if (difference) return editText(whole, difference)
-  if (brief !== undefined) return { lead: [...markdownLines(brief), ...noted], evidence: whole }
+  if (brief !== undefined)
+    return { lead: [...withTones(markdownLines(brief), consequences), ...noted], evidence: whole }
   const more = message.length - longestLead
   if (more <= 0) return { lead: [...whole, ...noted], evidence: [] }
   const start = textLines(
@@ -117,6 +127,17 @@ function approvalText(
 }
 
 const longestLead = 4000
+
+/** Gives the lines that were built from a loss or a warning their tone. The run adds other lines around them. */
+function withTones(lines: readonly Line[], consequences: readonly Consequence[] = []): readonly Line[] {
+  // Escaping for Markdown replaces tabs and control characters.
+  const keyOf = (line: string) => line.replace(/[\s\p{C}]/gu, '')
+  const tones = new Map([...tonesOfLines(consequences)].map(([line, tone]) => [keyOf(line), tone]))
+  return lines.map((line) => {
+    const tone = tones.get(keyOf(lineText(line)))
+    return tone ? { ...line, tone } : line
+  })
+}
 
 /** Chat cuts long messages, so the lead says what it leaves out. */
 function editText(intro: readonly Line[], difference: readonly string[]): QuestionText {
@@ -169,10 +190,10 @@ function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]):
   if (approval?.window?.isPause) return 'No answer is needed.'
   if (approval?.window) return `Someone with emergency access must approve, with ${emergencyFlags}.`
   const answers = choices.map(({ kind }) => (kind === 'rollback' ? 'roll back' : kind))
-  const own = approval ? answers.filter((kind) => kind === consentTo(approval) || kind === 'reject') : answers
   const { people = 1, given = [], typed, answer } = approval ?? {}
   const others = (deciders?.approve?.except ?? []).filter((name) => !isAnAlert(name))
-  const sentence = own.length < 2 ? own.join() : `${own.slice(0, -1).join(', ')} or ${own.at(-1)}`
+  const sentence =
+    answers.length < 2 ? answers.join() : `${answers.slice(0, -1).join(', ')} or ${answers.at(-1)}`
   return [
     `${capitalized(sentence)}.`,
     people > 1 && `${given.length} of ${people} approvals so far.`,
@@ -184,10 +205,7 @@ function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]):
     .join(' ')
 }
 
-function choiceOf(
-  { approval, anew, takesBack, leftInPlace, failure }: Waiting,
-  kind: DecisionKind,
-): ChoiceView {
+function choiceOf({ approval, anew, takesBack, failure }: Waiting, kind: DecisionKind): ChoiceView {
   const isMemberDown = !approval && failure.code === memberStopped
   const all: Readonly<Record<DecisionKind, readonly [label: string, effect: string]>> = {
     approve: ['Approve', 'approve and continue'],
@@ -203,7 +221,7 @@ function choiceOf(
       'Roll back',
       takesBack.length === 0
         ? 'stop the run; there is nothing to undo'
-        : `undo, in this order: ${takesBack.join('; ')}${approval && leftInPlace ? `. ${leftInPlace}` : ''}`,
+        : `undo, in this order: ${takesBack.join('; ')}`,
     ],
     abort: ['Abort', 'stop the run and leave everything as is'],
     ...(isMemberDown && {
@@ -235,10 +253,8 @@ function choiceOf(
 
 /** Explains why decisions are withheld, with one sentence per distinct reason. */
 function withheldTexts({ approval, withheld }: Waiting): readonly string[] {
-  if (approval?.edit) return []
-  const kinds = approval
-    ? (['rollback', 'abort'] as const)
-    : (['retry', 'skip', 'rollback', 'abort'] as const)
+  if (approval) return []
+  const kinds = ['retry', 'skip', 'rollback', 'abort'] as const
   return [...new Set(kinds.flatMap((kind) => withheld[kind] ?? []))].map((why) => {
     const alike = kinds.filter((kind) => withheld[kind] === why)
     return `${alike.join(', ')} ${alike.length === 1 ? 'is' : 'are'} not possible: ${why}`

@@ -201,6 +201,6 @@ test('manual work shows the terms, the text to type and the number of the questi
     },
   }
   expect(checklist({ title: 'Swap', view })).toMatch(
-    /Swap the \*\*disk\*\*.*type "h\\_1".*\{"ask": 4, "typed": "h_1",.*quorate confirm --ask 4.*Only the role operator \(ada\).*nothing to roll back/s,
+    /Swap the \*\*disk\*\*.*type "h\\_1".*\{"ask": 4, "typed": "h_1",.*quorate confirm --ask 4.*Only the role operator \(ada\)/s,
   )
 })

@@ -82,7 +82,12 @@ export const clientsCheck = defineAction({
       found.unknown !== '' || found.running.length > 0 || (cluster.after.patroni ?? []).length > 0
     const consequences = [
       ...endpointConsequences(before, after),
-      ...consequence('note', 'connected', connected.map((one) => `Connected to ${one}.`).join(' ')),
+      ...consequence(
+        'note',
+        'connected',
+        connected.map((one) => `Connected to ${one}.`).join(' '),
+        'connected clients',
+      ),
       ...consequence('warning', 'patroni-unchecked', retiring.length > 0 && found.unknown),
       ...(mayHavePatroni && retiring.length > 0 ? await ofPatroni(scope, found.running, down) : []),
     ]
@@ -126,6 +131,7 @@ async function ofPatroni(scope: ClusterScope, running: readonly PatroniCluster[]
       'note',
       'patroni-learns',
       'An old endpoint stays until Patroni has had time to learn another: about six minutes with its default TTL, if no other member has been running that long.',
+      'waiting for Patroni',
     ),
   ]
 }

@@ -26,6 +26,7 @@ export function endpointConsequences(
       'note',
       'endpoints',
       `Client endpoints change from ${before.join(',')} to ${after.join(',')}.`,
+      'client endpoints',
     ),
   ]
 }

@@ -83,12 +83,17 @@ function ofStart(decision: Revised): FoundConsequence[] {
         : 'why' in loss
           ? `unknown; any writes that only ${survey.stranded.length > 0 ? `the log on ${listed(survey.stranded, 3)}` : 'a backup'} has.`
           : '',
-    ),
+    ).map(noneIf(!isUnfinished && !('why' in loss))),
     ...ofOtherHistories(decision),
     ...consequence('note', 'former-data', isUnfinished && survey.diagnosis.text),
     ...consequence('note', 'returning-hosts', isUnfinished && returningNote(survey)),
   ]
 }
+
+const noneIf =
+  (isNone: boolean) =>
+  (loss: FoundConsequence): FoundConsequence =>
+    isNone ? { ...loss, none: true } : loss
 
 const returningNote = ({ unreachable, isWorkerTemporary }: RecoveryDecision['survey']): string =>
   unreachable.length === 0
@@ -147,7 +152,7 @@ function ofRestore(decision: Restoring<Revised>): FoundConsequence[] {
       'lost-writes',
       describeLoss(decision) || 'No acknowledged writes will be lost.',
       `${briefLoss(decision)}.`,
-    ),
+    ).map(noneIf(decision.loss.kind === 'none')),
     ...ofOtherHistories(decision),
     ...effectsOf(decision),
     ...consequencesForLeases(decision),
@@ -270,7 +275,16 @@ function briefLoss(decision: Restoring<Revised>): string {
 function effectsOf({ survey, situation, progress: { plan } }: Revised): FoundConsequence[] {
   const { planes } = survey.controlPlane
   const without = plan.hosts.filter((host) => !planes.includes(host))
+  const [before, after] = [survey.hosts.filter(({ member }) => member !== '').length, plan.hosts.length]
   return [
+    ...consequence(
+      'effect',
+      'no-failure-tolerated',
+      after > 0 &&
+        after < Math.min(before, 3) &&
+        `Only ${after} of ${before} members will be restored, so no failure will be tolerated.`,
+      'No failure will be tolerated afterwards.',
+    ),
     ...consequence(
       'effect',
       'outage',
