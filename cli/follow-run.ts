@@ -9,8 +9,11 @@ import { shortId } from './view/short-id.ts'
 export const runHelp =
   'RUN is a full or partial run ID. You can omit it if exactly one run is active, not counting those that wait for their time.'
 
+export const verboseFlag = { verbose: { short: 'v', help: 'show every step, every output and all evidence' } }
+
 /** Flags shared by all commands that start a run. */
 export const startFlags = {
+  ...verboseFlag,
   detach: { short: 'd', help: 'do not follow the run' },
   reason: { value: 'TEXT', help: 'reason for the audit log' },
 }
@@ -51,6 +54,7 @@ export async function watchToEnd(
     const last = await follow(connection, id, {
       terminal,
       json,
+      verbose: flags.on('verbose'),
       output: followOutput({ environment }),
       untilScheduled,
       untilWaiting: json || !terminal.live,

@@ -1,6 +1,7 @@
 import type { WorkflowHandle } from '@temporalio/client'
 import { ApplicationFailure } from '@temporalio/common'
 import type { EndType, FailureDetails, RunResult } from '../workflows/contract/run-api.ts'
+import { isRecord } from '../dsl/util/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 
 /** How a run finished, according to Temporal. */
@@ -25,8 +26,9 @@ export async function readEnding(handle: WorkflowHandle): Promise<RunEnding> {
     if (ending.phase !== 'cancelled') return ending
     // A cancelled run describes its final state in its memo.
     const { memo } = await handle.describe()
-    const outcome = memo?.['outcome']
-    return typeof outcome === 'string' ? { ...ending, message: outcome } : ending
+    const { outcome, details } = memo ?? {}
+    if (typeof outcome !== 'string') return ending
+    return { ...ending, message: outcome, ...(isRecord(details) && { details }) }
   }
 }
 

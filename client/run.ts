@@ -172,6 +172,9 @@ export async function describeRun(
   const status =
     claimed && !isChecked && summary.open ? await withAdmittedRequest(connection, key, claimed) : claimed
   const recovery = status?.recovery ?? (ending?.phase === 'done' ? ending.result.recovery : undefined)
+  // A run that was terminated has left only its memo.
+  const noted = ending?.phase === 'done' ? ending.result.down : ending?.details?.down
+  const left = ending ? downMembersIn(noted ?? down) : []
   const link = connection.ui?.run(id)
   const consoleLink = connection.consoleUrl && consolePage(connection.consoleUrl, 'live', id)
   return {
@@ -183,7 +186,8 @@ export async function describeRun(
     ...(status?.by && defined({ by: status.by, signer: status.signer })),
     ...defined({ recovery, link, consoleLink, cluster: status?.run.cluster }),
     ...(ending !== undefined && { ending, phase: ending.phase }),
-    ...clusterOf(description, status, (summary.open && (status?.down ?? down)) || []),
+    ...clusterOf(description, status, summary.open ? (status?.down ?? down ?? []) : []),
+    ...(left.length > 0 && { down: left }),
     progress: progressOf(description),
   }
 }
@@ -279,7 +283,7 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
   const [signer, lock, thread] = ['signer', 'lock', 'thread'].map((name) => textIn(memo?.[name]))
   const by = typedSearchAttributes.get(attributes.by) ?? textIn(memo?.['by'])
   const scheduledMs = timeIn(memo?.['scheduledMs'])
-  const down = open ? downMembersIn(memo?.['down']) : []
+  const down = downMembersIn(memo?.['down'])
   return {
     id: workflowId,
     runbook: type,

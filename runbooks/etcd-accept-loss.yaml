@@ -50,6 +50,9 @@ steps:
     call: etcd.try-backup
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} goes on with the data that it serves now, which is backed up in `${{ steps.saved.host }}:${{
+    steps.saved.path }}`.
   timeline: ${{ steps.begun.timeline }}
   backup: ${{ steps.saved.path }}
   backupHost: ${{ steps.saved.host }}

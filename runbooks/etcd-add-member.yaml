@@ -134,6 +134,9 @@ steps:
   - call: etcd-after-change
 
 outputs:
+  summary: >-
+    ${{ inputs.name }} on ${{ inputs.to }} is a voting member of ${{ inputs.cluster }}. It has ${{
+    countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
   member: ${{ inputs.name }}
   id: ${{ steps.add.id }}
   host: ${{ inputs.to }}

@@ -109,6 +109,10 @@ steps:
   - uses: snapshot.discard
 
 outputs:
+  summary: >-
+    The backup `${{ vars.host }}:${{ vars.path }}` was restored on ${{ inputs.host }}, and passed the test with ${{
+    countOf(steps.drill.keys, "key") }} at revision ${{ steps.drill.revision }}.
+  highlights: [recoverable, notCompared, needs]
   host: ${{ vars.host }}
   path: ${{ vars.path }}
   takenAt: ${{ (vars.times + steps.sent.backups.map(b, b.takenAt) + [""])[0] }} # Empty if there is no manifest.

@@ -58,6 +58,10 @@ steps:
             Old backups of ${{ inputs.cluster }} may not have been removed: ${{ steps.retention.problems.join(" ") }}
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} is backed up at revision ${{ steps.backup.revision }}, with ${{ countOf(steps.backup.keys,
+    "key") }}, in `${{ steps.backup.host }}:${{ steps.backup.path }}`.
+  highlights: [recoverable, missed, differing, thinned]
   host: ${{ steps.backup.host }}
   path: ${{ steps.backup.path }}
   from: ${{ steps.backup.from }}

@@ -172,6 +172,9 @@ steps:
     uses: etcd.inspect
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} is serving with etcd ${{ steps.after.version }}. It has ${{ countOf(steps.after.voters,
+    "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
   clusterId: ${{ steps.after.clusterId }}
   leader: ${{ steps.after.leader }}
   voters: ${{ steps.after.voters }}
@@ -179,3 +182,5 @@ outputs:
   agree: ${{ steps.after.agree }}
   token: ${{ steps.plan.token }}
   initialCluster: ${{ steps.plan.initialCluster }}
+  todo: >-
+    ${{ ["Take a first backup: `quorate run etcd-backup -c " + inputs.cluster + "`"] }}

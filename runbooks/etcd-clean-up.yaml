@@ -55,6 +55,11 @@ steps:
           skipped: ${{ steps.removal.skipped }}
 
 outputs:
+  summary: >-
+    Removed ${{ countOf(vars.removed, "leftover") }} from the hosts of ${{ inputs.cluster }}, which freed ${{
+    asBytes(vars.freedBytes) }}.${{ steps.found.more > 0 ? " The list omits " + string(steps.found.more) + " more." :
+    "" }}
+  highlights: '${{ vars.removed > 0 ? ["skipped"] : ["leftovers", "skipped"] }}'
   leftovers: ${{ steps.found.lines }}
   notListed: ${{ steps.found.more }}
   unknown: ${{ steps.found.unknown }}

@@ -124,6 +124,9 @@ steps:
     with: { oneVersion: true }
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} runs etcd ${{ steps.after.version }} instead of ${{ steps.before.newestVersion }}. All
+    members are healthy and have the same data.
   from: ${{ steps.before.newestVersion }}
   to: ${{ steps.after.version }}
   clusterVersion: ${{ steps.after.clusterVersion }}

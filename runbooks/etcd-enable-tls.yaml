@@ -153,6 +153,9 @@ steps:
   - call: etcd.same-data
 
 outputs:
+  summary: >-
+    The members of ${{ inputs.cluster }} use TLS.
+  highlights: [plainClients]
   members: ${{ steps.plan.order.map(m, m.name) }}
   plainClients: ${{ vars.plainClients }}
   warnings: ${{ steps.plan.warnings }}

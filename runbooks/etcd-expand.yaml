@@ -129,6 +129,9 @@ steps:
     uses: etcd.inspect
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} has the members ${{ steps.after.members.map(m, m.name).join(", ") }}. It has ${{
+    countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
   plan: ${{ steps.plan.text }}
   members: ${{ steps.after.members.map(m, m.name) }}
   voters: ${{ steps.after.voters }}

@@ -84,6 +84,10 @@ steps:
       hosts: ${{ [steps.kept.workHost] }}
 
 outputs:
+  summary: >-
+    The snapshot `${{ steps.kept.workHost }}:${{ steps.exported.path }}` has ${{ countOf(steps.exported.keys, "key")
+    }} of ${{ inputs.cluster }}. The cluster is unchanged. ${{ steps.prepared.point.text }}
+  highlights: [instructions]
   state: ${{ steps.prepared.point.text }}
   problems: ${{ steps.prepared.problems }}
   host: ${{ steps.kept.workHost }}

@@ -30,4 +30,6 @@ steps:
       - notify: { message: '${{ vars.message }}' }
 
 outputs:
+  summary: >-
+    ${{ vars.message != "" ? vars.message : inputs.host + " was already fenced." }}
   message: ${{ vars.message }} # Empty if the host was already fenced.

@@ -53,6 +53,10 @@ steps:
         else: ${{ steps.leftOut.foreign.join(' ') }} Nothing was changed there.
 
 outputs:
+  summary: >-
+    ${{ steps.leftOut.back.size() > 0 ? "etcd is stopped and fenced on " + steps.leftOut.back.join(", ") + "." :
+    "No decommissioned host was found to be back." }}
+  highlights: [written, rewritten, unchecked, away]
   fenced: ${{ steps.leftOut.back }}
   rewritten: ${{ steps.leftOut.damagedFences }}
   unchecked: ${{ steps.leftOut.uncheckedFences }} # Their fences could not be read.

@@ -86,6 +86,10 @@ steps:
     with: { hash: false }
 
 outputs:
+  summary: >-
+    The interrupted addition is settled. ${{ inputs.cluster }} has ${{ countOf(steps.after.voters, "voting member")
+    }}.
+  highlights: [removed, promoted]
   removed: ${{ vars.unstarted.map(m, m.id) }}
   promoted: ${{ vars.learners.map(m, m.name) }}
   noted: ${{ vars.unknown.map(m, m.name) }}

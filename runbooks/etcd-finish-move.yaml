@@ -112,6 +112,8 @@ steps:
     call: etcd-after-change
 
 outputs:
+  summary: >-
+    ${{ inputs.member }} is serving on ${{ vars.stays.host }}. ${{ vars.move.why }}
   member: ${{ inputs.member }}
   way: ${{ vars.move.way }}
   host: ${{ vars.stays.host }}

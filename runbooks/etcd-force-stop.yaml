@@ -55,5 +55,10 @@ steps:
         with: { hosts: '${{ vars.running }}' }
 
 outputs:
+  summary: >-
+    etcd is stopped on ${{ vars.hosts.join(", ") }}.
+  highlights: [backups]
   stopped: ${{ vars.hosts }}
   backups: ${{ steps.stop.backups }}
+  todo: >-
+    ${{ ["Recover the cluster: `quorate run etcd-recover -c " + inputs.cluster + "`"] }}

@@ -33,6 +33,7 @@ steps:
 
 outputs:
   summary: ${{ steps.history.summary }}
+  highlights: [bursts, notShown]
   unknown: ${{ steps.history.unknown }}
   bursts: ${{ steps.history.bursts }}
   notShown: ${{ steps.history.folded }}

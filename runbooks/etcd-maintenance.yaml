@@ -228,6 +228,9 @@ steps:
       atLeastBytes: ${{ inputs.atLeast }}
 
 outputs:
+  summary: >-
+    Freed ${{ asBytes(vars.freedBytes) }} in the databases of ${{ inputs.cluster }}.
+  highlights: [freed, left, advice]
   freedBytes: ${{ vars.freedBytes }}
   freed: ${{ vars.freed }}
   left: "${{ steps.plan.members.map(m, !m.worth && inputs.members != 'all', m.name + ': ' + m.why) }}"

@@ -89,6 +89,10 @@ steps:
     with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
+  summary: >-
+    Moved ${{ steps.plan.steps.map(s, s.member + " to " + s.host).join(", ") }}. It has ${{
+    countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
+  highlights: [patroni]
   plan: ${{ steps.plan.text }}
   moved: ${{ steps.plan.steps.map(s, s.member + " from " + s.from + " to " + s.host) }}
   clusterId: ${{ steps.after.clusterId }}
@@ -99,3 +103,4 @@ outputs:
   endpoints: ${{ steps.clients.after }}
   connected: ${{ steps.clients.connected }}
   patroni: ${{ steps.database.lines }}
+  todo: ${{ steps.clients.todo }}

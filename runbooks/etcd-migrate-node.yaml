@@ -134,6 +134,10 @@ steps:
     with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
+  summary: >-
+    ${{ inputs.member }} is serving on ${{ inputs.to }} instead of ${{ vars.old.host }}, with the same data as the
+    others. Its old data is in `${{ vars.old.host }}:${{ steps.aside.path }}`.
+  highlights: [patroni]
   member: ${{ inputs.member }}
   id: ${{ vars.old.id }}
   from: ${{ vars.old.host }}
@@ -149,3 +153,4 @@ outputs:
   endpoints: ${{ steps.clients.after }}
   connected: ${{ steps.clients.connected }}
   patroni: ${{ steps.database.lines }}
+  todo: ${{ steps.clients.todo }}

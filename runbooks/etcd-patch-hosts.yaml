@@ -132,6 +132,9 @@ steps:
     with: { before: '${{ steps.patroni.states }}' }
 
 outputs:
+  summary: >-
+    The command has run on the hosts of ${{ inputs.cluster }}, and all members are healthy again.
+  highlights: [hosts, patroni]
   hosts: >-
     ${{ (inputs.spares ? inventory.clusters[inputs.cluster].spares : []) +
     steps.before.members.sortedBy(m, m.name).sortedBy(m, m.isLeader).map(m, m.host) }}

@@ -33,4 +33,7 @@ steps:
           path: ${{ old.path }}
 
 outputs:
+  summary: >-
+    The data that the restore had moved aside is back in place on ${{ steps.before.setAside.map(s, s.host).join(", ")
+    }}.
   hosts: ${{ steps.before.setAside.map(s, s.host) }}

@@ -180,6 +180,9 @@ steps:
     with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} is serving at ${{ steps.plan.members.map(m, m.host + "=" + m.address).join(", ") }}.
+  highlights: [patroni]
   addresses: ${{ steps.plan.members.map(m, m.host + "=" + m.address) }}
   leader: ${{ steps.after.leader }}
   revision: ${{ steps.after.revision }}
@@ -187,3 +190,4 @@ outputs:
   endpoints: ${{ steps.clients.after }}
   connected: ${{ steps.clients.connected }}
   patroni: ${{ steps.database.lines }}
+  todo: ${{ steps.clients.todo }}

@@ -175,9 +175,13 @@ steps:
     with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} is serving at ${{ steps.plan.members.map(m, m.host + "=" + m.address).join(", ") }}.
+  highlights: [patroni]
   way: ${{ steps.plan.way }}
   addresses: ${{ steps.plan.members.map(m, m.host + "=" + m.address) }}
   endpointsBefore: ${{ steps.clients.before }}
   endpoints: ${{ steps.clients.after }}
   connected: ${{ steps.clients.connected }}
   patroni: ${{ steps.database.lines }}
+  todo: ${{ steps.clients.todo }}

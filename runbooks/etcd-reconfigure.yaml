@@ -252,6 +252,10 @@ steps:
             with: { host: '${{ steps.kubeadm.host }}', settings: '${{ steps.kubeadm.settings }}' }
 
 outputs:
+  summary: >-
+    ${{ steps.plan.order.size() > 0 ? "The new configuration is in effect on " + steps.plan.order.map(m,
+    m.name).join(", ") + "." : "No member of " + inputs.cluster + " needed a change." }}
+  highlights: [settings, moved, renamed]
   settings: ${{ steps.plan.settings }}
   moved: ${{ vars.moved }}
   renamed: "${{ steps.plan.renames.map(r, r.member + ' to ' + r.name) }}"

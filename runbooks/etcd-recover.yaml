@@ -53,6 +53,8 @@ steps:
             outcome in ["aborted", "cancelled"] ? " To go on from here, run etcd-recover again." : "" }}
 
 outputs:
+  summary: ${{ steps.recovered.summary }}
+  highlights: [lost, patroni, lostObjects, revivedObjects, unknownPods]
   warning: ${{ steps.recovered.result.warning }}
   way: ${{ steps.recovered.result.way }}
   source: ${{ steps.recovered.result.source }}

@@ -187,6 +187,10 @@ steps:
     with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
+  summary: >-
+    ${{ inputs.member }} is no longer a member of ${{ inputs.cluster }}. It has ${{ countOf(steps.after.voters,
+    "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
+  highlights: [alarm, patroni]
   member: ${{ inputs.member }}
   id: ${{ vars.old.id }}
   host: ${{ vars.old.host }}
@@ -199,3 +203,6 @@ outputs:
   endpoints: ${{ steps.clients.after }}
   connected: ${{ steps.clients.connected }}
   patroni: ${{ steps.database.lines }}
+  todo: >-
+    ${{ steps.clients.todo + (steps.old.sshReachable ? [] : ["When " + vars.old.host +
+    " can be reached again: `quorate run etcd-fence-returned -c " + inputs.cluster + "`"]) }}

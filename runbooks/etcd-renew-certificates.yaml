@@ -54,6 +54,8 @@ steps:
     else: The new certificates are installed, but a member is unhealthy. Start any stopped members, then retry.
 
 outputs:
+  summary: >-
+    The new certificates are in place on ${{ steps.plan.order.map(m, m.name).join(", ") }}.
   members: ${{ steps.plan.order.map(m, m.name) }}
   warnings: ${{ steps.plan.warnings }}
   leader: ${{ steps.after.leader }}

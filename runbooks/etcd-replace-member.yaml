@@ -169,6 +169,11 @@ steps:
     with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
+  summary: >-
+    ${{ vars.name }} on ${{ inputs.to }} has replaced ${{ inputs.member }} on ${{ vars.old.host }}. ${{ inputs.cluster
+    }} has ${{ countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin,
+    "failure") }}.
+  highlights: [patroni]
   member: ${{ vars.name }}
   id: ${{ steps.added.id }}
   replaced: ${{ inputs.member }}
@@ -185,3 +190,6 @@ outputs:
   endpoints: ${{ steps.clients.after }}
   connected: ${{ steps.clients.connected }}
   patroni: ${{ steps.database.lines }}
+  todo: >-
+    ${{ steps.clients.todo + (steps.old.sshReachable ? [] : ["When " + vars.old.host +
+    " can be reached again: `quorate run etcd-fence-returned -c " + inputs.cluster + "`"]) }}

@@ -151,6 +151,11 @@ steps:
     with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} has the members ${{ steps.after.members.map(m, m.name + " on " + m.host).join(", ") }}. It
+    has ${{ countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure")
+    }}.
+  highlights: [patroni]
   plan: ${{ steps.plan.text }}
   lowestMargin: ${{ steps.plan.lowest }}
   members: ${{ steps.after.members.map(m, m.name) }}
@@ -160,3 +165,6 @@ outputs:
   endpoints: ${{ steps.clients.after }}
   connected: ${{ steps.clients.connected }}
   patroni: ${{ steps.database.lines }}
+  todo: >-
+    ${{ steps.clients.todo + inputs.acknowledgeUnreachable.map(host, "When " + host +
+    " can be reached again: `quorate run etcd-fence-returned -c " + inputs.cluster + "`") }}

@@ -215,6 +215,10 @@ steps:
           hosts.
 
 outputs:
+  summary: >-
+    Restored ${{ countOf(steps.put.done, "key") }} in ${{ inputs.cluster }} as of revision ${{
+    steps.found.point.revision }}. ${{ vars.others }}
+  highlights: [writtenMeanwhile, stillMissing, undo]
   from: ${{ steps.found.point.text }}
   restored: ${{ steps.put.done }}
   writtenMeanwhile: ${{ steps.put.passedNames }}
@@ -224,3 +228,5 @@ outputs:
   undo: >-
     quorate run etcd-undo-keys --cluster ${{ inputs.cluster }} --input host=${{ vars.host }}
     --input path=${{ steps.staged.path }}
+  todo: >-
+    ${{ vars.unstopped == "" ? [] : ["Start kube-controller-manager again, if you stopped it."] }}

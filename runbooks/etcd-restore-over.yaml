@@ -45,6 +45,8 @@ steps:
     with: { decision: '${{ steps.decided }}', stable: '${{ inputs.stable }}' }
 
 outputs:
+  summary: ${{ steps.recovered.summary }}
+  highlights: [patroni, lostObjects, revivedObjects, unknownPods]
   warning: ${{ steps.recovered.result.warning }}
   way: ${{ steps.recovered.result.way }}
   source: ${{ steps.recovered.result.source }}

@@ -55,6 +55,8 @@ steps:
     with: { decision: '${{ steps.decided }}', stable: '${{ inputs.stable }}' }
 
 outputs:
+  summary: ${{ steps.recovered.summary }}
+  highlights: [lost, patroni, lostObjects, revivedObjects, unknownPods]
   warning: ${{ steps.recovered.result.warning }}
   snapshot: ${{ steps.recovered.result.source }}
   snapshotRevision: ${{ steps.recovered.result.revision }}

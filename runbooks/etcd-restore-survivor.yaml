@@ -57,6 +57,8 @@ steps:
     with: { decision: '${{ steps.decided }}', stable: '${{ inputs.stable }}' }
 
 outputs:
+  summary: ${{ steps.recovered.summary }}
+  highlights: [lost, patroni, lostObjects, revivedObjects, unknownPods]
   warning: ${{ steps.recovered.result.warning }}
   survivor: ${{ steps.recovered.result.member }}
   host: ${{ steps.recovered.decision.restore.host }}

@@ -84,6 +84,8 @@ steps:
     with: { decision: '${{ steps.decided }}', stable: '${{ inputs.stable }}' }
 
 outputs:
+  summary: ${{ steps.recovered.summary }}
+  highlights: [undone, patroni, lostObjects, revivedObjects, unknownPods]
   warning: ${{ steps.recovered.result.warning }}
   state: ${{ steps.point.text }}
   restoredRevision: ${{ steps.point.revision }}

@@ -45,4 +45,7 @@ steps:
         else: ${{ steps.resumed.advice.join(' ') }}
 
 outputs:
+  summary: >-
+    Patroni is no longer on hold in ${{ inputs.cluster }}.
+  highlights: [patroni]
   patroni: ${{ steps.resumed.outcomes }}

@@ -73,6 +73,8 @@ steps:
     call: etcd.same-data
 
 outputs:
+  summary: >-
+    Restarted ${{ steps.before.members.map(m, m.name).join(", ") }}. All members are healthy.
   members: ${{ steps.before.members.map(m, m.name) }}
   leader: ${{ steps.after.leader }}
   version: ${{ steps.after.version }}

@@ -186,6 +186,9 @@ steps:
     with: { before: '${{ steps.patroni.states }}' }
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} runs etcd ${{ steps.after.version }}. All members are healthy and have the same data.
+  highlights: [patroni]
   from: ${{ steps.before.version }}
   to: ${{ steps.after.version }}
   clusterVersion: ${{ steps.after.clusterVersion }}

@@ -115,6 +115,10 @@ steps:
     with: { before: '${{ steps.clients.patroni }}' }
 
 outputs:
+  summary: >-
+    Removed ${{ steps.plan.steps.map(s, s.member).join(", ") }} from ${{ inputs.cluster }}. It has ${{
+    countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
+  highlights: [patroni]
   plan: ${{ steps.plan.text }}
   removed: ${{ steps.plan.steps.map(s, s.member) }}
   members: ${{ steps.after.members.map(m, m.name) }}
@@ -125,3 +129,4 @@ outputs:
   endpoints: ${{ steps.clients.after }}
   connected: ${{ steps.clients.connected }}
   patroni: ${{ steps.database.lines }}
+  todo: ${{ steps.clients.todo }}

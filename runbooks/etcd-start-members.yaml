@@ -89,4 +89,7 @@ steps:
         noReturn: ${{ host.member }} is back in service.
 
 outputs:
+  summary: >-
+    ${{ vars.hosts.size() > 0 ? "Serving again: " + vars.hosts.map(h, h.member).join(", ") + "." :
+    "No member was started." }}
   members: ${{ vars.hosts.map(h, h.member) }}

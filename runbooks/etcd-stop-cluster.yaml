@@ -40,6 +40,11 @@ steps:
     undo: service.startTogether
 
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} is stopped. Its state at revision ${{ steps.backup.revision }} is backed up in `${{
+    steps.backup.host }}:${{ steps.backup.path }}`.
   backupHost: ${{ steps.backup.host }}
   backup: ${{ steps.backup.path }}
   revision: ${{ steps.backup.revision }}
+  todo: >-
+    ${{ ["Start it again: `quorate run etcd-recover -c " + inputs.cluster + "`"] }}

@@ -20,5 +20,8 @@ steps:
       path: ${{ inputs.path }}
 
 outputs:
+  summary: >-
+    Undid the restore of ${{ countOf(steps.undone.done, "key") }} in ${{ inputs.cluster }}.
+  highlights: [writtenMeanwhile]
   undone: ${{ steps.undone.done }}
   writtenMeanwhile: ${{ steps.undone.passedNames }}

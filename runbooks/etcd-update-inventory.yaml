@@ -45,6 +45,10 @@ steps:
               etcd: ${{ update.back.etcd }}
 
 outputs:
+  summary: >-
+    ${{ steps.found.updates.size() > 0 ? "The inventory of " + inputs.cluster + " is corrected." :
+    "Nothing was found to correct in the inventory of " + inputs.cluster + "." }}
+  highlights: [corrected, leftBehind, unchecked]
   corrected: ${{ steps.found.differences }}
   leftBehind: ${{ steps.found.leftBehind }}
   unchecked: ${{ steps.found.unchecked }}

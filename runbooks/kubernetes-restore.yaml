@@ -55,6 +55,8 @@ steps:
           message: 'Control plane restore of ${{ inputs.cluster }} finished: ${{ outcome }}.'
 
 outputs:
+  summary: ${{ steps.recovered.summary }}
+  highlights: [lost, patroni, lostObjects, revivedObjects, unknownPods]
   warning: ${{ steps.recovered.result.warning }}
   way: ${{ steps.recovered.result.way }}
   members: ${{ steps.recovered.after.members.map(m, m.name + " on " + m.host) }}

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { Plan } from '../workflows/contract/plan.ts'
 import { lineText } from './run/lines.ts'
-import { resultLines } from './run/outputs.ts'
+import { resultLines } from './run/result.ts'
 import { changeLines } from './run/plan.ts'
 
 test.each([

@@ -1,3 +1,5 @@
+import { downMembersIn } from '../../dsl/inventory/down-members.ts'
+import { leftDownText } from '../../views/run/headline.ts'
 import { defaultPayloadConverter } from '@temporalio/common'
 import { orElse } from '../../dsl/util/attempt.ts'
 import { identityText } from '../../dsl/policy/person.ts'
@@ -132,7 +134,10 @@ function ending(
 }
 
 function endingWith(result: unknown): Closing['ended'] {
-  if (!isPlan(result)) return ending('done', '', isResult(result) ? result : {})
+  if (!isPlan(result))
+    return isResult(result)
+      ? ending('done', leftDownText(downMembersIn(result.down)), result)
+      : ending('done', '')
   const { verdict } = result
   return ending('planned', verdict.kind === 'ready' ? '' : `The run would be refused: ${verdict.why}`)
 }

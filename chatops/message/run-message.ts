@@ -20,11 +20,10 @@ import {
   title,
 } from '../../views/run/lines.ts'
 import { stateWords, shareOf, stepAppearances, stepNotes } from '../../views/run/run.ts'
-import { resultLines, adviceFirst } from '../../views/run/outputs.ts'
+import { resultLines } from '../../views/run/result.ts'
 import { countOf } from '../../dsl/util/text.ts'
 import { downLines, isBeforeStart } from '../../views/run/headline.ts'
 import { type RunLayout, runLayout, titleOf } from '../../views/run/layout.ts'
-import { isInspection } from '../../dsl/systems.ts'
 
 /** Renders a run's status. It has no live timer, so the message only needs editing when something changes. */
 export function runMessage(run: RunSnapshot): Message {
@@ -83,12 +82,10 @@ export function endMessage(
         firstLines(
           `${ending.message}${run.by ? `\nStarted by ${identityText({ ...run, by: run.by })}.` : ''}`,
         ),
-      resultLines(outputs && isInspection(run.runbook) ? adviceFirst(outputs) : outputs, recovery).map(
-        (line) => ({
-          ...line,
-          spans: line.spans.map((span) => withText(span, inChat(spanText(span)))),
-        }),
-      ),
+      resultLines(outputs, recovery).map((line) => ({
+        ...line,
+        spans: line.spans.map((span) => withText(span, inChat(spanText(span)))),
+      })),
       ending?.phase === 'done' &&
         ending.result.skipped?.map(({ summary, reason }) => item(`Skipped: ${summary} (${reason})`)),
       availability && availabilityLines(availability).map((line) => item(line)),

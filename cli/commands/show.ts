@@ -2,7 +2,7 @@ import type { TemporalConnection } from '../../client/connection.ts'
 import { type Command, type Invocation, exitCodes } from '../command.ts'
 import { decisionLines } from '../view/decision-lines.ts'
 import { withConnection } from '../connection.ts'
-import { keysHelp, runHelp, watchToEnd } from '../follow-run.ts'
+import { keysHelp, runHelp, verboseFlag, watchToEnd } from '../follow-run.ts'
 import { runJson } from '../run-outcome.ts'
 import { printPlan } from './plan.ts'
 
@@ -11,6 +11,7 @@ export const show: Command = {
   usage: '[RUN]',
   summary: 'show the state of a run and its decisions',
   details: runHelp,
+  flags: verboseFlag,
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
     withConnection(invocation, async (connection) => {
@@ -23,7 +24,13 @@ export const show: Command = {
       const evidence = await readEvidence(connection, run.id)
       if (flags.on('json')) return terminal.out(JSON.stringify({ ...runJson(run), evidence }, null, 2))
       const { columns } = terminal.size()
-      const options = { columns, colour: terminal.colour, now: Date.now(), details: true }
+      const options = {
+        columns,
+        colour: terminal.colour,
+        now: Date.now(),
+        details: true,
+        verbose: flags.on('verbose'),
+      }
       const decisions = evidence === undefined ? [] : decisionLines(evidence, options)
       const { renderView } = await import('../view/view.ts')
       terminal.out([...renderView(run, options), ...decisions].join('\n'))
@@ -50,6 +57,7 @@ export const watch: Command = {
 The command survives restarts of the worker and of Temporal. Ctrl-C exits the command, but the run continues.
 
 ${keysHelp}`,
+  flags: verboseFlag,
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
     withConnection(invocation, async (connection) => {

@@ -11,6 +11,8 @@ export interface FollowOptions {
   readonly terminal: Terminal
   /** Instead of the view, prints one line of JSON for each change while the run is active. */
   readonly json?: boolean
+  /** Shows every step and every output. */
+  readonly verbose?: boolean
   /** Shows nothing. */
   readonly silent?: boolean
   /** Handlers for keypresses in a terminal. If omitted, keys have no effect. */
@@ -60,9 +62,9 @@ export function waitsForPerson({ open, status }: RunSnapshot): boolean {
   return open && (status?.view.phase === 'waiting' || status?.view.phase === 'paused')
 }
 
-function rendererFor({ terminal, json, controls, output }: FollowOptions): RunRenderer {
+function rendererFor({ terminal, json, controls, output, verbose }: FollowOptions): RunRenderer {
   if (json === true) return jsonRenderer(terminal)
-  return terminal.live ? liveRenderer(terminal, controls, output) : logRenderer(terminal)
+  return terminal.live ? liveRenderer(terminal, controls, output, verbose) : logRenderer(terminal, verbose)
 }
 
 function jsonRenderer(terminal: Terminal): RunRenderer {
@@ -75,12 +77,12 @@ function jsonRenderer(terminal: Terminal): RunRenderer {
   }
 }
 
-function logRenderer(terminal: Terminal): RunRenderer {
+function logRenderer(terminal: Terminal, verbose?: boolean): RunRenderer {
   const lines = lineWriter()
   return {
     see(run, unreachableSinceMs) {
       const columns = Math.max(terminal.size().columns, 100)
-      const options = { columns, colour: terminal.colour, now: Date.now(), unreachableSinceMs }
+      const options = { columns, colour: terminal.colour, now: Date.now(), unreachableSinceMs, verbose }
       if (run !== undefined) lines(run, options).forEach((line) => terminal.out(line))
     },
   }

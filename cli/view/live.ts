@@ -42,7 +42,12 @@ export interface Controls {
  * Shows a run in a terminal. Redraws ten times a second, so that durations keep counting between polls. If `controls`
  * is set, the user can make decisions with single keys.
  */
-export function liveRenderer(terminal: Terminal, controls?: Controls, output?: RecentOutput): RunRenderer {
+export function liveRenderer(
+  terminal: Terminal,
+  controls?: Controls,
+  output?: RecentOutput,
+  verbose?: boolean,
+): RunRenderer {
   const screen = openScreen(terminal)
   const rates = rateMeter()
   let seen: RunSnapshot | undefined
@@ -65,7 +70,13 @@ export function liveRenderer(terminal: Terminal, controls?: Controls, output?: R
     if (isOld) prompt = idle
     const { columns, rows } = terminal.size()
     const printed = seen.status && output?.of(seen.status.run.key)
-    const options = { columns, colour: terminal.colour, now: Date.now(), unreachableSinceMs: silentSinceMs }
+    const options = {
+      columns,
+      colour: terminal.colour,
+      now: Date.now(),
+      unreachableSinceMs: silentSinceMs,
+      verbose,
+    }
     // A finished run is shown in full, because it is not redrawn.
     if (!seen.open) return screen.draw(renderView(seen, options, printed), columns)
     const asked = keys === undefined ? [] : promptLines(prompt, seen, options)

@@ -1,67 +1,79 @@
 import type { RunSnapshot } from '../../client/run.ts'
-import { shownOfRun } from '../../dsl/program/shown-steps.ts'
+import { isInspection } from '../../dsl/systems.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
-import { reachLines, renderView, stepLine } from './view.ts'
-import { type ViewOptions, plainLine } from './terminal.ts'
-import { headlineLines } from '../../views/run/headline.ts'
-import { writeLines } from './view-lines.ts'
-import { lacksWorker } from '../../views/run/layout.ts'
+import { belowSteps, headlineView, reachLines, renderView, stateLine, stepLine } from './view.ts'
+import { isVerdictOnly } from './view-end.ts'
+import { fitted, plainLine, styled, type ViewOptions } from './terminal.ts'
+import { lacksWorker, runLayout } from '../../views/run/layout.ts'
 
 /**
- * Returns a function that formats a run as log lines. Each call returns only new lines: the ID once, each step once it
- * has finished or has been running for a few seconds, and each question, pause and result.
+ * Returns a function that formats a run as log lines. Each call returns only new lines: the ID once, each change once
+ * it has finished, each step that takes long, and each question, pause and result.
  */
 export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readonly string[] {
   // `-` is the key for states that print no line.
   const shown = new Set<string>(['-'])
   const isNew = (key: string): boolean => !shown.has(key) && shown.add(key).size > 0
   let above: readonly StepView[] = []
-  /** Concurrent loop items interleave, so an item's heading is repeated after lines from another item. */
+  /** Concurrent steps interleave, so a heading is repeated after lines that belong to another. */
   const headings = (around: readonly StepView[]): readonly StepView[] => {
     const first = around.findIndex(({ step }, index) => step !== above[index]?.step)
     above = around
     return first < 0 ? [] : around.slice(first).map(asHeading)
   }
   return (run, options) => {
-    const headline = writeLines(headlineLines(run), options)
-    const [head = '', ...frame] = renderView({ ...run, ...withoutSteps(run) }, options).slice(headline.length)
-    const steps = shownOfRun(run.status?.view.steps ?? [])
-    const loops = loopsAround(steps)
-    const headed = new Set([...loops.values()].flat())
+    const layout = runLayout(run)
     const isNewSituation = isNew(situationOf(run, options))
+    if (isVerdictOnly(run, options)) return isNewSituation ? renderView(run, options) : []
+    const steps = options.verbose ? layout.steps.all : layout.steps.outline
+    const around = headingsAround(steps, options)
+    const headed = new Set([...around.values()].flat())
+    const isHeadingOnly = (step: StepView) =>
+      headed.has(step) && (step.role === 'phase' || step.status === 'running')
+    const stepLines = steps
+      .filter((step) => !isHeadingOnly(step) && isNew(stateOf(step, options.now)))
+      .toSorted(byTime)
+      .flatMap((step) => [...headings(around.get(step) ?? []), step])
+      .map((step) =>
+        step.blockedSinceMs === undefined
+          ? stepLine(step, '', options)
+          : plainLine(`${step.summary}: ${step.note}`),
+      )
+    const situation = isNewSituation
+      ? [
+          ...(shown.has('head') || stepLines.length > 0 ? [''] : []),
+          ...headlineView(run, layout, options),
+          stateLine(run, layout, options),
+          ...(run.open && run.consoleLink ? [run.consoleLink] : []),
+          ...belowSteps(run, layout, { ...options, brief: !options.verbose }).filter(
+            (line, at) => at > 0 || line !== '',
+          ),
+        ]
+      : []
+    // An inspection opens with its verdict, unless that takes long.
+    const isSilent =
+      isInspection(run.runbook) && !options.verbose && stepLines.length + situation.length === 0
     return [
-      ...(isNew('head') ? [head] : []),
-      ...(isNewSituation ? headline : []),
-      ...(run.status?.reach && isNew('reach') ? reachLines(run, options) : []),
-      ...steps
-        .filter(
-          (step) => !(step.status === 'running' && headed.has(step)) && isNew(stateOf(step, options.now)),
-        )
-        .toSorted(byTime)
-        .flatMap((step) => [...headings(loops.get(step) ?? []), isPhase(step) ? asHeading(step) : step])
-        .map((step) =>
-          step.blockedSinceMs === undefined
-            ? stepLine(step, '', options)
-            : plainLine(`${step.summary}: ${step.note}`),
-        ),
-      ...(isNewSituation ? [...frame.slice(1), ...doneLines(run)] : []),
+      ...(!isSilent && isNew('head')
+        ? [styled(fitted(run.id, options.columns), 'bold', options.colour)]
+        : []),
+      ...(!isSilent && run.status?.reach && isNew('reach') ? reachLines(run, options) : []),
+      ...stepLines,
+      ...situation,
     ]
   }
 }
 
-/** Reports the success of a run without outputs. Log output has no header that would show the final status. */
-const doneLines = ({ ending }: RunSnapshot): readonly string[] =>
-  ending?.phase === 'done' && Object.keys(ending.result.outputs).length === 0 ? ['', 'Done.'] : []
-
-const LONG_MS = 3_000
-
-/** True if a step is a phase. Step ids cannot contain a dash, so only the compiler generates `phase-N`. */
-const isPhase = ({ step }: StepView): boolean => /(^|\/)phase-\d+$/.test(step)
+/** A step that runs for longer than this gets a line before it ends. */
+const LONG_MS = 15_000
 
 const isItem = ({ step, folded }: StepView): boolean => step.endsWith(']') && folded === undefined
 
-/** Maps each step to the loops and loop items that enclose it, outermost first. */
-function loopsAround(steps: readonly StepView[]): ReadonlyMap<StepView, readonly StepView[]> {
+/** Maps each step to the phases that enclose it, outermost first. The verbose form adds loops and their items. */
+function headingsAround(
+  steps: readonly StepView[],
+  { verbose }: ViewOptions,
+): ReadonlyMap<StepView, readonly StepView[]> {
   const outer: StepView[] = []
   return new Map(
     steps.map((step) => {
@@ -69,38 +81,29 @@ function loopsAround(steps: readonly StepView[]): ReadonlyMap<StepView, readonly
       outer.push(step)
       const around = outer.filter((one, index) => {
         const inner = outer[index + 1]
-        return inner !== undefined && (isItem(one) || isItem(inner) || inner.folded !== undefined)
+        const isLoop = inner !== undefined && (isItem(one) || isItem(inner) || inner.folded !== undefined)
+        return inner !== undefined && (one.role === 'phase' || (verbose && isLoop))
       })
       return [step, around]
     }),
   )
 }
 
-const asHeading = ({ step, summary, depth }: StepView): StepView => ({
-  step,
-  summary,
-  depth,
-  status: 'running',
+const asHeading = ({ step, summary, depth, role }: StepView): StepView => ({
+  ...{ step, summary, depth, status: 'running' },
+  ...(role && { role }),
 })
 
-/** Sorts steps by end time. A group comes after its steps, and a phase before them. */
-function byTime(left: StepView, right: StepView): number {
-  const [leftMs, rightMs] = [left, right].map((step) => (isPhase(step) ? step.startedMs : step.endedMs))
-  if (leftMs === undefined || rightMs === undefined) return 0
-  return leftMs - rightMs || (isPhase(left) || isPhase(right) ? 0 : right.depth - left.depth)
-}
+/** Sorts steps by end time, so that a group comes after its steps. Steps that have not ended come last. */
+const byTime = (left: StepView, right: StepView): number =>
+  timeOf(left) - timeOf(right) || (left.endedMs === undefined ? 0 : right.depth - left.depth)
 
-function withoutSteps({ status }: RunSnapshot): Partial<RunSnapshot> {
-  if (status === undefined) return {}
-  const { reach: _shownOnce, ...rest } = status
-  return { status: { ...rest, view: { ...status.view, steps: [] } } }
-}
+const timeOf = ({ endedMs = Number.MAX_SAFE_INTEGER }: StepView): number => endedMs
 
 /** Returns a key for the state of a step, or `-` if that state prints no line. */
 function stateOf(view: StepView, now: number): string {
   const { step, status, startedMs, endedMs, folded } = view
   if (status === 'pending') return '-'
-  if (isPhase(view)) return status === 'notNeeded' ? '-' : step
   if (isItem(view) && status === 'done') return '-'
   if (folded !== undefined) return `${step} ${Math.floor(folded / 100)}`
   if (view.blockedSinceMs !== undefined) return `${step} blocked ${view.blockedSinceMs}`

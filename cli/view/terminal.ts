@@ -158,6 +158,10 @@ export interface ViewOptions extends LineOptions {
   readonly rows?: number
   /** Shows a question's evidence and approval terms. */
   readonly details?: boolean
+  /** Shows all members on one line. By default, that depends on `rows`. */
+  readonly brief?: boolean
+  /** Shows every step and every output. */
+  readonly verbose?: boolean | undefined
   /** Milliseconds since the epoch. */
   readonly now: number
   /** Set while Temporal is unreachable. */

@@ -1,29 +1,18 @@
 import type { OutputEntry } from '../../audit/report/run-log.ts'
 import type { RunSnapshot } from '../../client/run.ts'
-import { recoveryFacts, wordingText } from '../../views/recovery.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
 import { indentOf, type StepColumns, stepRow } from './step-row.ts'
-import {
-  fitted,
-  hanging,
-  plainLine,
-  styled,
-  styledLine,
-  styledLines,
-  type ViewOptions,
-  widthOf,
-} from './terminal.ts'
+import { fitted, plainLine, styled, styledLine, styledLines, type ViewOptions, widthOf } from './terminal.ts'
 import { availabilityView, memberLines } from './view-members.ts'
-import { outputLines } from './view-outputs.ts'
+import { endLines, isVerdictOnly } from './view-end.ts'
 import { progressBar, progressText } from './view-progress.ts'
 import { waitingLines } from './view-waiting.ts'
-import { phaseAppearances, stepAppearances, stepNotes, reachText } from '../../views/run/run.ts'
-import { toneStyles, writeLines } from './view-lines.ts'
+import { stepAppearances, stepNotes, reachText } from '../../views/run/run.ts'
+import { toneStyles, writeLines, writeResult } from './view-lines.ts'
 import { tailLines } from './log-lines.ts'
 import { shortId } from './short-id.ts'
-import { type RunLayout, runLayout } from '../../views/run/layout.ts'
-import { splitOutputs } from '../../views/run/outputs.ts'
+import { type RunLayout, runLayout, type StepList } from '../../views/run/layout.ts'
 import { lineText } from '../../views/run/lines.ts'
 
 /** Formats a run for display: its state, its steps and, if it is waiting, the commands for making a decision. */
@@ -33,25 +22,32 @@ export function renderView(
   printed: readonly OutputEntry[] = [],
 ): readonly string[] {
   const layout = runLayout(run)
-  const head = [...writeLines(layout.headline, options), ...headLines(run, layout, options)]
-  const brief = options.rows !== undefined && options.rows < ROOMY_ROWS
-  const tail = [
-    ...memberLines(run, { ...options, brief }),
-    ...(run.open ? availabilityView(run, options) : []),
-    ...situationView(run, layout, options),
-    ...waitingLines(run, options),
-    ...silenceLines(layout, options),
-    ...endLines(run, options),
-    ...recoveryView(run, options),
-    ...(run.open ? [] : availabilityView(run, options)),
-    ...todoLines(run, options),
-  ]
+  if (isVerdictOnly(run, options)) return belowSteps(run, layout, options).slice(1)
+  const head = [...headlineView(run, layout, options), ...headLines(run, layout, options)]
+  const tail = belowSteps(run, layout, options)
+  const steps = options.verbose ? layout.steps : layout.steps.short
   const room =
     options.rows === undefined ? Infinity : Math.max(3, options.rows - head.length - tail.length - 1)
   // The output gets only the rows that the steps and the question can spare.
-  const spare = room - Math.min(layout.steps.all.length + 1, LEAST_STEP_ROWS) - 2
+  const spare = room - Math.min(steps.all.length + 1, LEAST_STEP_ROWS) - 2
   const output = tailLines(run.id, spare > 0 ? printed.slice(-spare) : [], options)
-  return [...head, ...stepLines(run, layout.steps, options, room - output.length), ...output, ...tail]
+  return [...head, ...stepLines(run, steps, options, room - output.length), ...output, ...tail]
+}
+
+export const headlineView = ({ open }: RunSnapshot, { headline }: RunLayout, options: ViewOptions) =>
+  (open ? writeLines : writeResult)(headline, options)
+
+/** Formats the members, the question and the result. Each part begins with an empty line. */
+export function belowSteps(run: RunSnapshot, layout: RunLayout, options: ViewOptions): readonly string[] {
+  const brief = options.brief ?? (options.rows !== undefined && options.rows < ROOMY_ROWS)
+  return [
+    ...memberLines(run, { ...options, brief }),
+    ...availabilityView(run, options),
+    ...situationView(run, layout, options),
+    ...waitingLines(run, options),
+    ...silenceLines(layout, options),
+    ...endLines(run, layout, options),
+  ]
 }
 
 const LEAST_STEP_ROWS = 6
@@ -62,32 +58,45 @@ const ROOMY_ROWS = 20
 /** Formats a step as a line with its symbol, status, duration and note. */
 export function stepLine(step: StepView, progress: string, options: ViewOptions): string {
   const { status, depth, summary } = step
+  if (step.role === 'phase' && !options.verbose)
+    return styledLine(summary, status === 'pending' ? 'dim' : 'bold', options)
   const { sign, tone } = stepAppearances[status]
   const notes = stepNotes(step, progress, options.now)
     .map((note) => plainLine(note))
     .join('  ')
   const isDim = status === 'pending' || status === 'notNeeded'
-  return stepRow({ depth, mark: [sign, toneStyles[tone]], summary, isDim, notes }, stepColumns, options)
+  return stepRow(
+    { depth: options.verbose ? depth : 0, mark: [sign, toneStyles[tone]], summary, isDim, notes },
+    stepColumns,
+    options,
+  )
 }
 
 const stepColumns: StepColumns = { notesAt: 62, leastSummary: 24, leastNotes: 12 }
 
 function headLines(run: RunSnapshot, layout: RunLayout, options: ViewOptions): readonly string[] {
-  const { columns, colour, now, rows = Infinity } = options
+  const { columns, colour, rows = Infinity } = options
   const isBrief = rows < ROOMY_ROWS
-  const took = elapsed((run.endedMs ?? now) - run.startedMs)
-  const title = run.status === undefined ? run.runbook : plainLine(run.status.title)
-  const state = `${layout.state.word}  ${took}`
   return [
     styled(fitted(run.id, columns), 'bold', colour),
     // A truncated link would not work.
     ...[run.link, ...(isBrief ? [] : [run.consoleLink])].flatMap((link) =>
       link ? styled(link, 'dim', colour) : [],
     ),
-    `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, toneStyles[layout.state.tone], colour)}`,
+    stateLine(run, layout, options),
     ...(isBrief || !run.by ? [] : [styledLine(`Started by ${layout.requester}`, 'dim', options)]),
     ...(isBrief ? [] : reachLines(run, options)),
   ]
+}
+
+export function stateLine(
+  run: RunSnapshot,
+  layout: RunLayout,
+  { columns, colour, now }: ViewOptions,
+): string {
+  const title = run.status === undefined ? run.runbook : plainLine(run.status.title)
+  const state = `${layout.state.word}  ${elapsed((run.endedMs ?? now) - run.startedMs)}`
+  return `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, toneStyles[layout.state.tone], colour)}`
 }
 
 export const reachLines = ({ status }: RunSnapshot, options: ViewOptions): readonly string[] =>
@@ -105,7 +114,7 @@ function situationView(
 
 function stepLines(
   run: RunSnapshot,
-  layout: RunLayout['steps'],
+  layout: StepList,
   options: ViewOptions,
   room: number,
 ): readonly string[] {
@@ -115,7 +124,7 @@ function stepLines(
   const progress = run.open && !several ? progressText(run.progress) : ''
   const working = steps.findIndex((step) => step === layout.working)
   const lines = steps.map((step, index) => stepLine(step, index === working ? progress : '', options))
-  const indent = `  ${indentOf(steps[working]?.depth ?? 0)}`
+  const indent = `  ${indentOf((options.verbose && steps[working]?.depth) || 0)}`
   const hasBar = working !== -1 && !several
   const bar = hasBar && progressBar(run.progress, { ...options, columns: options.columns - indent.length })
   if (bar) lines.splice(working + 1, 0, indent + bar)
@@ -147,37 +156,4 @@ function silenceLines(
       ? silence.map(lineText)
       : [`Temporal has not responded for ${elapsed(now - unreachableSinceMs)}. Retrying …`]
   return texts.flatMap((text) => ['', styled(text, 'yellow', colour)])
-}
-
-function recoveryView(
-  { id, recovery, terminated }: RunSnapshot,
-  { columns }: ViewOptions,
-): readonly string[] {
-  if (recovery === undefined)
-    return terminated ? [plainLine(`To see what it left behind: quorate audit report ${id}`)] : []
-  return [
-    '',
-    ...recoveryFacts(recovery).flatMap(([name, wording]) =>
-      hanging(wordingText(wording), columns, `  ${name.padEnd(16)}`, 18),
-    ),
-  ]
-}
-
-function endLines({ ending, recovery }: RunSnapshot, options: ViewOptions): readonly string[] {
-  if (ending === undefined) return []
-  if (ending.phase !== 'done') {
-    const style = toneStyles[phaseAppearances[ending.phase].tone]
-    return ['', ...ending.message.split('\n').flatMap((line) => styledLines(line, style, options))]
-  }
-  const { warning, rest } = splitOutputs(ending.result.outputs)
-  const lines = outputLines(rest, options.columns, recovery)
-  return [
-    ...(warning ? ['', ...styledLines(`WARNING: ${warning}`, 'yellow', options)] : []),
-    ...(lines.length === 0 ? [] : ['', ...lines]),
-  ]
-}
-
-function todoLines({ ending }: RunSnapshot, { columns }: ViewOptions): readonly string[] {
-  const { todo } = splitOutputs(ending?.phase === 'done' ? ending.result.outputs : {})
-  return todo.length === 0 ? [] : ['', ...outputLines({ todo }, columns)]
 }

@@ -10,6 +10,10 @@ export interface DownMember {
   readonly state: 'stopped' | 'unknown'
   /** When the run last changed the member, in milliseconds since the Unix epoch. */
   readonly changedMs: number
+  /** Set at the end of a run for a member that was down without the run's doing. `changedMs` is when it saw that. */
+  readonly isFound?: true
+  /** The runbook that diagnoses the cluster. Absent up to 0.4.0. */
+  readonly inspection?: string
 }
 
 /** An action's effect on a member. Any other disruption leaves the member in an unknown state. */
@@ -20,6 +24,8 @@ export interface Services {
   readonly members: Readonly<Record<string, string>>
   /** Keyed by action. */
   readonly changes: Readonly<Record<string, ServiceChange>>
+  /** As in `DownMember`. */
+  readonly inspection?: string
 }
 
 /** Reads a list from a memo or a signal, omitting malformed entries. */

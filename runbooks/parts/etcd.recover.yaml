@@ -70,6 +70,10 @@ steps:
     with: { recent: true }
     until: gate.leader != ""
 outputs:
+  summary: >-
+    ${{ inputs.cluster }} ${{ steps.after.alarms.size() > 0 ? "has a leader but accepts no writes" : "is serving" }},
+    with ${{ steps.after.members.filter(m, m.healthy).size() }} of ${{ steps.after.members.size() }} members healthy.
+    ${{ vars.decision.result.origin }}
   decision: ${{ vars.decision }}
   result: ${{ vars.decision.result }}
   plan: ${{ vars.decision.progress.plan }}

@@ -2,8 +2,9 @@ import { identityText, type Person } from '../../dsl/policy/person.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { countOf } from '../../dsl/util/text.ts'
 import type { RunPhase, StepView } from '../../workflows/contract/ports.ts'
-import type { RunStatus } from '../../workflows/contract/run-api.ts'
+import type { FailureDetails, RunStatus } from '../../workflows/contract/run-api.ts'
 import { headlineLines } from './headline.ts'
+import { outlineOf } from './outline.ts'
 import { unconfirmedLines } from './unconfirmed.ts'
 import { linesOf, toned } from './lines.ts'
 import { isFinalPhase, phaseAppearances, reachText, situationLines, stateWords, withCluster } from './run.ts'
@@ -20,6 +21,8 @@ export interface ShownRun extends Partial<Person>, Partial<Record<'runbook' | 'c
     Partial<Pick<RunStatus, 'run' | 'unconfirmed'>> & { readonly reach?: RunStatus['reach'] }
   readonly ending?: {
     readonly phase: RunPhase
+    readonly message?: string
+    readonly details?: Pick<FailureDetails, 'cause'>
     readonly result?: Pick<RunStatus['view'], 'overrides' | 'warnings'>
   }
 }
@@ -28,7 +31,7 @@ export type RunLayout = ReturnType<typeof runLayout>
 
 /**
  * Decides what is shown about a run, most urgent first. The writers for the terminal, the Temporal UI, chat and the
- * console add their markup and controls, and leave out what does not fit. See also `questionView` and `outputViews`.
+ * console add their markup and controls, and leave out what does not fit. See also `questionView` and `resultView`.
  */
 export function runLayout(run: ShownRun & Parameters<typeof headlineLines>[0]) {
   const { open, status, by, ending, phase = 'starting' } = run
@@ -36,6 +39,8 @@ export function runLayout(run: ShownRun & Parameters<typeof headlineLines>[0]) {
   return {
     headline: headlineLines(run),
     title: titleOf(run),
+    /** Why the run did not complete, or "". The headline has the members that are down. */
+    cause: ending?.details?.cause ?? ending?.message ?? '',
     state: { ...phaseAppearances[phase], word: stateWords({ ...run, phase }) },
     requester: by ? identityText({ ...run, by }) : '',
     reach: status?.reach ? reachText(status.reach) : '',
@@ -50,7 +55,7 @@ export function runLayout(run: ShownRun & Parameters<typeof headlineLines>[0]) {
         ),
     ),
     isPaused: open && status?.paused !== undefined,
-    steps: stepsOf(shownOfRun(status?.view.steps ?? []), open),
+    steps: stepsOf(status?.view.steps ?? [], open),
   }
 }
 
@@ -64,7 +69,14 @@ export const lacksWorker = ({ open, status, phase, busy }: ShownRun): boolean =>
 const isCurrent = ({ status, folded }: StepView): boolean =>
   folded !== undefined || ['running', 'waiting', 'asking', 'failed'].includes(status)
 
-const stepsOf = (all: readonly StepView[], isOpen: boolean) => ({
+function stepsOf(steps: readonly StepView[], isOpen: boolean) {
+  const outline = outlineOf(steps).filter(({ status, note }) => isOpen || status !== 'pending' || note)
+  return { ...listOf(shownOfRun(steps), isOpen), outline, short: listOf(outline, isOpen) }
+}
+
+export type StepList = ReturnType<typeof listOf>
+
+const listOf = (all: readonly StepView[], isOpen: boolean) => ({
   all,
   current: all.filter(isCurrent),
   finished: all.filter((step) => step.status !== 'pending' && !isCurrent(step)),

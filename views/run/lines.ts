@@ -26,6 +26,12 @@ export const toned = (tone: Tone, ...spans: readonly Span[]): Line => ({ kind: '
 export const strong = (content: string): Span => ({ kind: 'strong', text: content })
 export const code = (content: string): Span => ({ kind: 'code', text: content })
 
+/** Turns text between backticks into code. The text is cut only at a pair, as in Markdown. */
+export const withCode = (written: string): readonly Span[] =>
+  written
+    .split(/(?<!`)(`{1,3})(?!`)([^\n]{1,2000}?)(?<!`)\1(?!`)/)
+    .flatMap((part, at) => (at % 3 === 1 || part === '' ? [] : at % 3 === 2 ? [code(part)] : [part]))
+
 /** Flattens lines and lists of lines, skipping missing ones. */
 export const linesOf = (...parts: readonly (Line | readonly Line[] | undefined | false)[]): readonly Line[] =>
   parts.flatMap((part) => part || [])

@@ -1,10 +1,9 @@
 import { bytesText, elapsed } from '../../dsl/util/duration.ts'
 import { isRecord, recordOf, mapValues } from '../../dsl/util/json.ts'
-import { countOf, shortened, alignedLines, present, filled } from '../../dsl/util/text.ts'
+import { alignedLines, filled } from '../../dsl/util/text.ts'
 import { withFindingCodes } from '../diagnosis.ts'
 import { burstLine, isKeyBurst } from '../key-bursts.ts'
-import { withoutLossOutputs, type Recovery, recoveryFacts, wordingText } from '../recovery.ts'
-import { code, item, type Line, strong } from './lines.ts'
+import { withoutLossOutputs, type Recovery } from '../recovery.ts'
 
 export interface OutputView {
   readonly name: string
@@ -81,62 +80,3 @@ export const labelOf = (name: string): string =>
   name
     .replace(/(?<=[a-z])(Bytes|Ms)$/, '')
     .replace(/(?<=[a-z\d])[A-Z][a-z]+/g, (word) => ` ${word === 'Id' ? 'ID' : word.toLowerCase()}`)
-
-const mostAdvice = 3
-
-/** Puts a diagnosis's advice first. If the cluster needs help, leaves the details to the report. */
-export function adviceFirst(outputs: Outputs): Outputs {
-  const { summary, advice, next, members, unknown } = outputs
-  if (!Array.isArray(advice) || !isRecord(next)) return outputs
-  if (next['kind'] === 'none') return { summary, advice, ...outputs }
-  const counts = [
-    advice.length > mostAdvice && countOf(advice.length - mostAdvice, 'more recommendation'),
-    Array.isArray(unknown) && unknown.length > 0 && countOf(unknown.length, 'incomplete check'),
-  ]
-  const report = present([...counts, 'the evidence']).join(', ')
-  return { summary, advice: advice.slice(0, mostAdvice), next, members: members ?? null, inTheReport: report }
-}
-
-/** Separates the outputs with which a result begins and ends: a text named `warning`, and a list named `todo`. */
-export function splitOutputs(outputs: Outputs) {
-  const { warning, todo } = outputs
-  const isFrame = ([name, value]: [string, unknown]) =>
-    (name === 'warning' && typeof value === 'string') || (name === 'todo' && Array.isArray(value))
-  return {
-    warning: typeof warning === 'string' ? warning : '',
-    todo: Array.isArray(todo) ? todo : [],
-    rest: Object.fromEntries(Object.entries(outputs).filter((entry) => !isFrame(entry))),
-  }
-}
-
-const [mostOutputs, mostItems, longest] = [20, 12, 600]
-
-/** Returns the recovery statistics and the non-empty outputs, for media with limited space. */
-export function resultLines(outputs: Outputs = {}, recovery?: Recovery): readonly Line[] {
-  const { warning, todo, rest } = splitOutputs(outputs)
-  const viewsOf = (some: Outputs) => outputViews(some, recovery).filter(({ lines }) => lines.length > 0)
-  const shown = viewsOf(rest)
-  return [
-    ...viewsOf({ warning }).flatMap(outputLines),
-    ...(recovery ? recoveryFacts(recovery) : []).map(([name, wording]) =>
-      item(strong(name), `: ${wordingText(wording)}`),
-    ),
-    ...shown.slice(0, mostOutputs).flatMap(outputLines),
-    ...(shown.length > mostOutputs ? [item(`… ${countOf(shown.length - mostOutputs, 'more output')}`)] : []),
-    ...viewsOf({ todo }).flatMap(outputLines),
-  ]
-}
-
-function outputLines({ name, kind, lines }: OutputView): readonly Line[] {
-  const label = strong(labelOf(name))
-  const more = lines.length - mostItems
-  const some = [
-    ...lines.slice(0, mostItems).map((line) => shortened(line, longest)),
-    ...(more > 0 ? [`… ${more} more`] : []),
-  ]
-  if (kind === 'value' || kind === 'command')
-    return some.map((line) => item(label, ': ', kind === 'value' ? line : code(line)))
-  const body: readonly Line[] =
-    kind === 'table' ? [{ kind: 'block', spans: [some.join('\n')] }] : some.map((line) => item(line))
-  return [{ kind: 'text', spans: [label] }, ...body]
-}

@@ -1,3 +1,4 @@
+import { systemOf } from '../../dsl/systems.ts'
 import { type NoticeChannel, pagesOnFailure } from '../notifications/channels.ts'
 import { seriesOf } from '../notifications/notify.ts'
 import { InputError } from '../../activities/common/failure.ts'
@@ -110,13 +111,14 @@ function servicesOf(
   { clusters }: Inventory,
   catalogue: WorkerParts['catalogue'],
 ): Pick<LoadedRun, 'services'> {
-  const { members } = own(clusters, clusterOf(loaded) ?? '') ?? {}
-  if (members === undefined || loaded.program.effect === 'read') return {}
+  const cluster = own(clusters, clusterOf(loaded) ?? '')
+  if (cluster === undefined || loaded.program.effect === 'read') return {}
   const changes = Object.keys(loaded.program.actions).flatMap((name) => {
     const change = catalogue.get(name)?.service
     return change === undefined ? [] : [[name, change] as const]
   })
-  return { services: { members, changes: Object.fromEntries(changes) } }
+  const { inspect: inspection } = systemOf(cluster).runbooks
+  return { services: { members: cluster.members, changes: Object.fromEntries(changes), inspection } }
 }
 
 const mostNamed = 10

@@ -383,6 +383,8 @@ export interface Waiting {
    * counts the omitted steps.
    */
   readonly takesBack: readonly string[]
+  /** The changes that a rollback will make, in order. */
+  readonly rollbackSteps?: readonly string[]
   /** Summary of the called runbook that a retry restarts, if retrying only the step would not help. */
   readonly anew?: string
   /** What has happened since the run last asked, such as a rollback that was withdrawn. */
@@ -509,6 +511,8 @@ export interface StepView {
   readonly depth: number
   /** An unnamed group or computation, whose summary is not meaningful to users. */
   readonly unnamed?: true
+  /** Absent for a change or a question. `group` has a name, `flow` has none, and `item` is one turn of a loop. */
+  readonly role?: 'phase' | 'group' | 'flow' | 'item' | 'check'
   readonly startedMs?: number
   readonly endedMs?: number
   /** How many loop iterations with this status the line represents. Only used in runs of more than 1,000 lines. */

@@ -375,6 +375,8 @@ export interface RunResult {
   readonly overrides?: readonly OverrideUsed[]
   /** One message for each `always` step that failed, up to 10. */
   readonly warnings?: readonly string[]
+  /** The members that were down when the run ended. */
+  readonly down?: readonly DownMember[]
 }
 
 /**
@@ -410,6 +412,9 @@ export interface FailureDetails extends Partial<Tally> {
   /** Set if it was measured. */
   readonly availability?: Availability
   readonly overrides?: readonly OverrideUsed[]
+  /** The members that were down when the run ended. The message then begins with them, and goes on with `cause`. */
+  readonly down?: readonly DownMember[]
+  readonly cause?: string
   /** Set with `ClusterLocked`. */
   readonly holder?: LockHolder
 }

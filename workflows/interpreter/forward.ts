@@ -13,6 +13,7 @@ import { type Branch, BranchCoordinator } from './branch-coordinator.ts'
 import { renderText } from './summary.ts'
 import { CallRestarted, failureOf, RescueNeeded, StepFailure } from './failure.ts'
 import { memberStopped } from './stopped-members.ts'
+import { rollbackChanges } from './rollback-changes.ts'
 import { contextOf, isWithin, type StepAt, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { checkPreconditions, isPreflightDue } from './preflight.ts'
@@ -460,6 +461,7 @@ export class Forward implements Direction {
     const entries = all.filter((_, at) => reasons[at] === undefined)
     const left = all.flatMap(({ context }, at) => (reasons[at] === undefined ? [] : context.path))
     const undoes = namesToUndo(entries.slice(0, 100))
+    const rollbackSteps = fewNames(rollbackChanges(this.#run.program.actions, entries))
     return {
       ...(undoes.length > 0 && { undoes, failedOn: namesOfStep(failed) }),
       ...(left.length > 0 && {
@@ -475,6 +477,7 @@ export class Forward implements Direction {
       sinceMs: this.#run.ports.now(),
       rollingBack: false,
       takesBack: fewNames(this.#namesOf(entries.map(({ context }) => context.path))),
+      ...(rollbackSteps.length > 0 && { rollbackSteps }),
     }
   }
 

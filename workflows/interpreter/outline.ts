@@ -58,7 +58,7 @@ export class Outline {
     const depth = node.view.depth + 1
     const loop = new LoopLines(path)
     for (const [index, body] of bodies.entries()) {
-      const header = this.#node(body.path, body.label, depth, { loop, index, outer: node.place })
+      const header = this.#node(body.path, body.label, depth, { loop, index, outer: node.place }, 'item')
       header.children = this.#nodesOf(steps, body, depth + 1, header.place)
       loop.iterations.push(header)
     }
@@ -88,7 +88,7 @@ export class Outline {
   addPart(path: string, label: string, steps: readonly Step[], part: StepContext): void {
     const node = this.#nodes.get(path)
     if (!node || node.children.some(({ view }) => view.step === part.path)) return
-    const header = this.#node(part.path, label, node.view.depth + 1, node.place)
+    const header = this.#node(part.path, label, node.view.depth + 1, node.place, 'flow')
     header.view = { ...header.view, status: 'running' }
     header.children = this.#nodesOf(steps, part, node.view.depth + 2, node.place)
     node.children = [...node.children, header]
@@ -159,7 +159,7 @@ export class Outline {
     return steps.map((step) => {
       const context = contextOf(step, parent)
       const summary = summaryOf(step, this.#actions, context.scope.values())
-      const node = this.#node(context.path, summary, depth, place)
+      const node = this.#node(context.path, summary, depth, place, roleOf(step, this.#actions))
       node.source = { step, context }
       if (step.name === undefined && (['parallel', 'set'].includes(step.kind) || isPlainGroup(step)))
         node.view = { ...node.view, unnamed: true }
@@ -169,9 +169,26 @@ export class Outline {
     })
   }
 
-  #node(path: string, summary: string, depth: number, place: Place | undefined): Node {
-    const node: Node = { view: { step: path, summary, status: 'pending', depth }, children: [], place }
+  #node(
+    path: string,
+    summary: string,
+    depth: number,
+    place: Place | undefined,
+    role: StepView['role'],
+  ): Node {
+    const view: StepView = { step: path, summary, status: 'pending', depth, ...(role && { role }) }
+    const node: Node = { view, children: [], place }
     this.#nodes.set(path, node)
     return node
   }
+}
+
+function roleOf(step: Step, actions: Program['actions']): StepView['role'] {
+  if (step.kind === 'uses') return actions[step.uses]?.effect === 'read' ? 'check' : undefined
+  if (['approve', 'ask', 'manual'].includes(step.kind)) return undefined
+  if (step.kind === 'set' || step.kind === 'end') return 'flow'
+  if (!('steps' in step)) return 'check'
+  // Step IDs cannot contain a dash, so only the compiler generates this key.
+  if (/(^|\/)phase-\d+$/.test(step.key)) return 'phase'
+  return step.name === undefined ? 'flow' : 'group'
 }

@@ -41,7 +41,16 @@ export const checkSummary = (members: readonly WatchedMember[]): string =>
     mostNamed,
   )} ${members.length === 1 ? 'is' : 'are'} still serving`
 
-export const asDown = ({ cluster, member, host, changedMs, serves, found }: WatchedMember): DownMember => ({
+export const asDown = ({
+  cluster,
+  member,
+  host,
+  changedMs,
+  serves,
+  found,
+  inspection,
+}: WatchedMember): DownMember => ({
+  inspection,
   cluster,
   member,
   host,

@@ -5,7 +5,9 @@ import {
   defaultPayloadConverter,
 } from '@temporalio/common'
 import { condition, scheduleActivity } from '@temporalio/workflow'
-import { recoveryLines } from '../../views/recovery.ts'
+import type { Values } from '../../dsl/util/json.ts'
+import { lineText } from '../../views/run/lines.ts'
+import { resultView, todoLines } from '../../views/run/result.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
@@ -31,13 +33,12 @@ type Announcement = Required<Pick<NotifyRequest, 'name' | 'step' | 'text'>> & Pi
 
 /** Sends a notification. A delivery failure does not affect the run. */
 async function announce(session: RunSession, announcement: Announcement, summary: string): Promise<void> {
-  const { down } = session
-  const isOver = announcement.event === 'answered' || announcement.event === 'done'
+  const down = announcement.name === 'end' ? session.members.leftDown : session.down
   const request = {
     run: session.identity,
     ...announcement,
     text: shortened(announcement.text, 4000),
-    ...(down.length > 0 && !isOver && { down }),
+    ...(down.length > 0 && announcement.event !== 'answered' && { down }),
   }
   try {
     const { failed } = await notify(request, rowText(summary))
@@ -157,7 +158,7 @@ export async function withEndAnnounced(
   try {
     const result = await work()
     if (session.loaded?.announces?.events.includes('done') === true)
-      await announceEnd(session, 'done', result.warnings?.join(' ') ?? '')
+      await announceEnd(session, 'done', result.warnings?.join(' ') ?? '', result.outputs)
     return result
   } catch (error) {
     const end = asEndFailure(error)
@@ -170,19 +171,23 @@ export async function withEndAnnounced(
     ) {
       if (!session.hasEnded)
         session.ended(end instanceof CancelledFailure ? 'cancelled' : 'failed', end.message)
-      await announceEnd(session, 'failed', end.message)
+      await announceEnd(session, 'failed', session.outcome ?? end.message)
     }
     throw end
   }
 }
 
-function announceEnd(session: RunSession, event: 'done' | 'failed', message: string): Promise<void> {
+function announceEnd(
+  session: RunSession,
+  event: 'done' | 'failed',
+  message: string,
+  outputs: Values = {},
+): Promise<void> {
   const { figures, requester, startedMs } = session
   const outcome = event === 'done' ? 'done' : phaseWords(session.phase)
   const head = `${nameOf(session)}: ${outcome} after ${elapsed(Date.now() - startedMs)}${requester && `, started by ${identityText(session.startedBy)}`}.`
-  const text = [`${head} ${message}`.trim(), ...(figures.recovery ? recoveryLines(figures.recovery) : [])]
-    .filter(Boolean)
-    .join('\n')
+  const { lead, todo } = resultView(outputs, figures.recovery)
+  const text = [`${head} ${message}`.trim(), ...[...lead, ...todoLines(todo)].map(lineText)].join('\n')
   return announce(
     session,
     { event, name: 'end', step: '', text },

@@ -42,7 +42,7 @@ export function checklist(input: ChecklistInput): string {
   const question = view.waiting && questionView(view.waiting)
   const layout = runLayout({ ...input, open: true, phase: view.phase, status: input, progress: [] })
   const parts = present([
-    ...(outcome === undefined ? paragraphsOf(layout.headline) : []),
+    ...paragraphsOf(layout.headline),
     `**${escaped(layout.title)}**: ${layout.state.word}`,
     ...paragraphsOf(layout.unconfirmed),
     ...(question ? paragraphsOf([title(question.title), ...question.lead, text(question.how)]) : []),

@@ -19,6 +19,7 @@ export class DownTracker {
   readonly #down: Map<string, DownMember>
   /** The members of the steps in progress. A parallel branch may see them healthy just before they stop. */
   readonly #busy = new Set<readonly DownMember[]>()
+  readonly #removed = new Set<string>()
 
   constructor(cluster: string, hosts: Readonly<Record<string, string>>, down: readonly DownMember[]) {
     this.#cluster = cluster
@@ -28,6 +29,11 @@ export class DownTracker {
 
   get down(): readonly DownMember[] {
     return [...this.#down.values()]
+  }
+
+  /** True if a step has removed the member since the last observation. */
+  hasRemoved(member: string): boolean {
+    return this.#removed.has(member)
   }
 
   /** Notes that a step is starting. Returns a function to call when it ends. */
@@ -40,6 +46,8 @@ export class DownTracker {
       for (const one of members) if (!isStopped(one)) this.#down.set(one.member, one)
     this.#busy.add(members)
     return (end, changedMs) => {
+      const { member: named } = step.with
+      if (step.change === 'removes' && end === 'done' && typeof named === 'string') this.#removed.add(named)
       this.#busy.delete(members)
       for (const one of members) {
         const [{ member }, earlier] = [one, before.get(one.member)]
@@ -61,6 +69,7 @@ export class DownTracker {
 
   /** Notes an observation of all members that began at `sinceMs`. */
   saw(members: readonly MemberStatus[], sinceMs: number): void {
+    this.#removed.clear()
     this.#hosts = new Map(members.filter(({ reachable }) => reachable).map(({ name, host }) => [name, host]))
     const busy = new Set([...this.#busy].flat().map(({ member }) => member))
     for (const { member, changedMs } of this.down) {

@@ -3,6 +3,7 @@ import { ActivityFailure, ApplicationFailure } from '@temporalio/common'
 import type { EndType, FailureDetails } from '../contract/run-api.ts'
 import { withoutStack } from '../decisions/update-argument.ts'
 import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
+import { defined } from '../../dsl/util/json.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 /** Creates the failure that ends a run. The type is for clients, and the message is for users. */
@@ -34,7 +35,7 @@ function ofActivity({ cause, activityType }: ActivityFailure): ApplicationFailur
 }
 
 /** Creates the error that ends a run as cancelled. Clients read the outcome from the memo. */
-export function cancelled(outcome: string): CancelledFailure {
-  upsertMemo({ outcome })
+export function cancelled(outcome: string, details?: FailureDetails): CancelledFailure {
+  upsertMemo({ outcome, ...defined({ details }) })
   return new CancelledFailure(outcome)
 }

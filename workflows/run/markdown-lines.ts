@@ -2,8 +2,9 @@ import { startPage, type UiPaths } from '../../views/pages/run-page.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { optionsToFillIn } from '../../dsl/program/run-options.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'
-import { type Line, lineText, type Span } from '../../views/run/lines.ts'
-import { resultLines } from '../../views/run/outputs.ts'
+import { type Line, linesOf, lineText, type Span, title } from '../../views/run/lines.ts'
+import { detailLines, resultLines } from '../../views/run/result.ts'
+import type { Recovery } from '../../views/recovery.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 
 /** Renders the views of a run as Markdown for the Temporal UI. */
@@ -46,8 +47,11 @@ const blockOf = (written: string): string =>
     .join('\n')
 
 /** Renders the outputs of a run, up to 20 kB. */
-export function outputsMarkdown(outputs: Outputs): readonly string[] {
-  const all = paragraphsOf(resultLines(outputs))
+export function outputsMarkdown(outputs: Outputs, recovery?: Recovery): readonly string[] {
+  const details = detailLines(outputs, recovery)
+  const all = paragraphsOf(
+    linesOf(resultLines(outputs, recovery), details.length > 0 && [title('Details'), ...details]),
+  )
   let size = 0
   const shown = all.filter((paragraph) => (size += paragraph.length) <= 20_000)
   return shown.length === all.length

@@ -8,7 +8,7 @@ import {
 import { type DownMember, downMembersIn } from '../../dsl/inventory/down-members.ts'
 import { type ClusterStatus, membersIn } from '../../dsl/inventory/member-status.ts'
 import { isSameMember } from '../../dsl/inventory/watched-members.ts'
-import { type Json, own, recordOf } from '../../dsl/util/json.ts'
+import { defined, type Json, own, recordOf } from '../../dsl/util/json.ts'
 import { auditOutageCode } from '../../dsl/util/outage.ts'
 import type { ActionCall, RunIdentity } from '../contract/ports.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
@@ -40,6 +40,8 @@ export class RunMembers {
   /** The members that have stopped after a custom change. */
   #stopped: readonly DownMember[] = []
   #published = '[]'
+  /** The latest observation of the run's own cluster. */
+  #ownSight: ClusterStatus | undefined
 
   constructor(owner: Owner, onChange: () => void) {
     this.#owner = owner
@@ -53,7 +55,28 @@ export class RunMembers {
 
   /** The members that steps with a declared effect have left down. The run's state has the others. */
   get declared(): readonly DownMember[] {
-    return this.#tracker?.down ?? []
+    const inspection = this.#owner.loaded?.services?.inspection
+    return (this.#tracker?.down ?? []).map((one) => ({ ...one, ...defined({ inspection }) }))
+  }
+
+  /** The members that are down at the end of the run, including those that it only found down. */
+  get leftDown(): readonly DownMember[] {
+    const {
+      loaded,
+      identity: { cluster },
+    } = this.#owner
+    const { down } = this
+    // A run that only reads reports the members itself.
+    if (cluster === undefined || loaded?.services === undefined || !this.#ownSight) return down
+    const { atMs: changedMs, members } = this.#ownSight
+    const found = members
+      .filter(({ name, reachable }) => !reachable && !this.#tracker?.hasRemoved(name))
+      .map(({ name: member, host, serves }): DownMember => ({
+        ...{ cluster, member, host, changedMs, isFound: true },
+        state: serves === 'no' ? 'stopped' : 'unknown',
+        ...defined({ inspection: loaded.services?.inspection }),
+      }))
+    return [...down, ...found.filter((one) => !down.some((other) => isSameMember(one, other)))]
   }
 
   showStopped(stopped: readonly DownMember[]): void {
@@ -68,7 +91,7 @@ export class RunMembers {
     if (loaded?.watch) this.#published = JSON.stringify(downMembersIn(workflowInfo().memo?.['down']))
     if (identity.cluster === undefined) return
     this.#tracker = new DownTracker(identity.cluster, loaded?.services?.members ?? {}, down)
-    if (!loaded?.watch) this.#published = JSON.stringify(down)
+    if (!loaded?.watch) this.#published = JSON.stringify(this.declared)
   }
 
   /** Notes that a call is starting. Returns the functions to call when it ends. */
@@ -99,6 +122,7 @@ export class RunMembers {
   /** Notes an observation that began at `sinceMs`. */
   saw(sight: ClusterStatus | undefined, sinceMs: number, isOwnCluster = true): void {
     this.sight = sight ?? this.sight
+    if (sight && isOwnCluster) this.#ownSight = sight
     if (sight && isOwnCluster) this.#tracker?.saw(sight.members, sinceMs)
     const isBack = ({ member, host, changedMs }: DownMember) =>
       changedMs <= sinceMs &&

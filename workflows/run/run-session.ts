@@ -7,6 +7,7 @@ import { identityOfLock } from '../../dsl/program/lock.ts'
 import { defined, type Values } from '../../dsl/util/json.ts'
 import { availabilityLines } from '../../views/availability.ts'
 import { requestOf } from '../../views/run/request.ts'
+import { isFinalPhase } from '../../views/run/run.ts'
 import { recoveryLines } from '../../views/recovery.ts'
 import type { EvidenceEntry, NewEntry } from '../contract/evidence-entry.ts'
 import type { LockHolder } from '../contract/lock.ts'
@@ -341,6 +342,11 @@ export class RunSession implements Decidable {
     this.#refresh()
   }
 
+  /** The reason why the run has not completed, without the members that are down. */
+  get outcome(): string | undefined {
+    return this.#outcome
+  }
+
   showOutputs(lines: readonly string[]): void {
     this.#outputs = lines
     this.#refresh()
@@ -440,7 +446,7 @@ export class RunSession implements Decidable {
         title: this.title,
         run: this.identity,
         view: this.#viewNow,
-        down: this.down,
+        down: isFinalPhase(this.#view.phase) ? this.members.leftDown : this.down,
         needsOwner: this.loaded?.needsOwner,
         ...this.#schedule,
         ...this.#unconfirmed,
@@ -450,7 +456,7 @@ export class RunSession implements Decidable {
         reportUrl: this.loaded?.reportUrl,
         reach: this.loaded?.reach,
         consoleUrl: this.loaded?.consoleUrl,
-        recovery: recovery && recoveryLines(recovery),
+        recovery: recovery && !this.#outputs ? recoveryLines(recovery) : undefined,
         ...defined({ paused: this.#pause, queuedBehind: this.#queuedBehind, outcome: this.#outcome }),
         ...(availability && { availability: availabilityLines(availability) }),
       }),

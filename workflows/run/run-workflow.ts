@@ -12,6 +12,7 @@ import { defined, type Json, mapIn } from '../../dsl/util/json.ts'
 import type { Availability } from '../../views/availability.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
+import { leftDownText } from '../../views/run/headline.ts'
 import { requireSameCluster } from './as-planned.ts'
 import { type Monitor, startMonitor, withSteps } from './monitor.ts'
 import type { LoadedRun, LoadRequest, RunResult, StartRefusal } from '../contract/run-api.ts'
@@ -35,7 +36,7 @@ import type { OverrideRequest, FinishedRemedy, RunState, StepStatus } from '../c
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
 import { holdLock, type Release } from './run-lock.ts'
 import { overridesText } from '../interpreter/override.ts'
-import { type Recovery, withoutLossOutputs } from '../../views/recovery.ts'
+import type { Recovery } from '../../views/recovery.ts'
 import { packed, unpacked } from './packed.ts'
 import { untilConfirmed } from './request.ts'
 import { identityText } from '../../dsl/policy/person.ts'
@@ -288,10 +289,11 @@ function handOverOf(
 function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd): RunResult {
   if (end.kind !== 'done') throw ending(session, end)
   session.showOutputs([
-    ...outputsMarkdown(session.figures.recovery ? withoutLossOutputs(end.outputs) : end.outputs),
+    ...outputsMarkdown(end.outputs, session.figures.recovery),
     ...(loaded.ui && cluster ? nextLines(end.outputs, cluster, loaded.ui, Date.now().toString(36)) : []),
   ])
   const { overrides, warnings } = session.status().view
+  const down = session.members.leftDown
   const steps = session.allSteps()
   const count = (status: StepStatus): number => steps.filter((step) => step.status === status).length
   return {
@@ -303,6 +305,7 @@ function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd):
     }),
     ...session.figures,
     ...defined({ overrides, warnings, skipped: end.skipped }),
+    ...(down.length > 0 && { down }),
   }
 }
 
@@ -310,11 +313,15 @@ function ending(session: RunSession, end: Exclude<RunEnd, { kind: 'done' }>): Er
   const { overrides = [], warnings = [] } = session.status().view
   const canceller =
     end.kind === 'cancelled' && session.canceller ? ` Cancelled by ${identityText(session.canceller)}.` : ''
-  const outcome = `${[describeEnd(end), ...warnings].join(' ')}${overridesText(overrides)}${canceller}`
-  session.ended(end.kind, outcome)
-  if (end.kind === 'cancelled') return cancelled(outcome)
+  const cause = `${[describeEnd(end), ...warnings].join(' ')}${overridesText(overrides)}${canceller}`
+  const down = session.members.leftDown
+  const left = down.length > 0 ? { down, cause } : undefined
+  const outcome = left ? `${leftDownText(down)} ${cause}` : cause
+  session.ended(end.kind, cause)
+  if (end.kind === 'cancelled') return cancelled(outcome, left)
   const { availability } = session.figures
   return failure(endTypes[end.kind], outcome, {
+    ...left,
     step: end.failure.step,
     ...(end.failure.code && { code: end.failure.code }),
     done: fewNames(end.tally.done),

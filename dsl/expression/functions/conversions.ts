@@ -1,5 +1,6 @@
 import { bytesText } from '../../util/duration.ts'
 import type { Json } from '../../util/json.ts'
+import { countOf } from '../../util/text.ts'
 import { allDoubles, doubleTree, fromCel, toCel, type DoubleTree } from './cel-values.ts'
 import { limits, spend, spendOn } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
@@ -45,6 +46,13 @@ export const conversions: readonly FunctionSpec[] = [
     examples: [['asBytes(1536)', '1.5 KiB']],
     run: (bytes: bigint) => bytesText(Number(bytes)),
     cost: () => spend(40),
+  },
+  {
+    signatures: ['countOf(int, string): string'],
+    does: 'Formats a number with a noun, which gets an "s" unless the number is 1.',
+    examples: [['countOf(2, "key")', '2 keys']],
+    run: (count: bigint, noun: string) => countOf(Number(count), noun),
+    cost: (values) => spendOn(values, 10),
   },
   {
     signatures: ['toJson(dyn): string'],

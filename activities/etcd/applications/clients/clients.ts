@@ -24,6 +24,7 @@ const output = z.strictObject({
   after: names.describe('Their client URLs after the change'),
   connected: names.describe('For each URL that is retired, the addresses that are connected to it'),
   consequences: consequenceList,
+  todo: names.describe('The tasks that remain for the operator after the change'),
   notice: z.string().describe('The consequences as one text; "" if no URL is retired'),
   patroni: names.describe('The primary and timeline of each Patroni cluster'),
   keepUntil: z
@@ -93,6 +94,16 @@ export const clientsCheck = defineAction({
     ]
     return {
       ...{ before, after, connected, consequences },
+      todo: [
+        ...(retiring.length > 0
+          ? [
+              `Give clients that are not under "after" in the inventory the new endpoints: \`${after.join(',')}\``,
+            ]
+          : []),
+        ...consequences.flatMap(({ kind, code, text }) =>
+          kind === 'warning' && code !== 'no-endpoint-remains' ? text : [],
+        ),
+      ],
       notice: consequences.map(({ text }) => text).join(' '),
       patroni: statesOf(found),
       keepUntil: mayHavePatroni ? await findKeepUntil(scope, found.running, staying.filter(isUp)) : '',

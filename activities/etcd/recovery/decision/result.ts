@@ -1,16 +1,19 @@
 import { z } from 'zod'
 import { commandText } from '../../../../dsl/program/named-command.ts'
+import { own } from '../../../../dsl/util/json.ts'
 import type { DecidedRecovery } from '../../../../views/recovery-decision.ts'
 import { blankOf } from '../../../common/blank.ts'
 import { problemsOf } from '../../../common/problems.ts'
 import { sentences } from '../../../engine/action/finding.ts'
 import { describeCopy, placeOf } from '../survey/copy.ts'
 import { authTodoOf } from './auth-changes.ts'
-import { isRestoring, wayOf } from './decision.ts'
+import { isRestoring, type Restoring, wayOf } from './decision.ts'
+import { consequencesForLeases } from './lease-consequences.ts'
 import { entryCounts, isContinuous, knownRevision } from './loss.ts'
 import { completeUntil, describeLoss, memberOf } from './question.ts'
 import { mayLoseWrites } from './restore-inputs.ts'
 import { kubernetesOutcome, type Revised } from './revise.ts'
+import { warningsOf } from './warnings.ts'
 
 const [text, whole] = [z.string(), z.int()]
 const texts = z.array(text)
@@ -22,6 +25,7 @@ export const recoveryResult = z.strictObject({
     .enum(['start', 'survivor', 'snapshot', 'none'])
     .describe('The method; "none" if etcd was left alone'),
   source: text.describe("HOST for a member's data, otherwise HOST:PATH"),
+  origin: text.describe('A sentence on where the data is from'),
   member: text.describe("The survivor's member"),
   revision: whole.describe('The last revision that was kept'),
   keys: whole.describe('The number of keys in the source'),
@@ -55,6 +59,7 @@ export function recoveryResultOf(decision: Revised): z.output<typeof recoveryRes
         : '',
     way: decision.situation === 'serving' ? 'none' : wayOf(decision.source),
     source: source ? placeOf(source) : '',
+    origin: originOf(decision),
     member: isRestoring(decision) ? memberOf(decision) : '',
     revision: source?.revision ?? 0,
     keys: source?.keys ?? -1,
@@ -83,12 +88,36 @@ export function recoveryResultOf(decision: Revised): z.output<typeof recoveryRes
     patroni: [...(restored?.patroni ?? []), ...(restored?.patroniAdvice ?? [])],
     kubernetes: progress.kubernetes ?? blankOf(kubernetesOutcome),
     todo: isRestoring(decision)
-      ? [...authTodoOf(decision), ...leftToDo(decision, leftOut)]
+      ? [...authTodoOf(decision), ...remainingWarnings(decision), ...leftToDo(decision, leftOut)]
       : survey.unfinished
         ? leftToDo(decision, leftOut)
         : [],
   }
 }
+
+function originOf(decision: Revised): string {
+  if (decision.situation === 'serving') return 'Its data was left alone.'
+  if (!isRestoring(decision)) return 'Its members were started with their own data.'
+  const { source } = decision
+  const from = source.kind === 'backup' ? `the backup \`${placeOf(source)}\`` : source.host
+  return `It has the data of ${from}${source.revision === undefined ? '' : `, up to revision ${source.revision}`}.`
+}
+
+/** The tasks that follow from the question's warnings, by code. The others only matter before the approval. */
+const tasksAfterWarning: Readonly<Record<string, string>> = {
+  'revision-goes-back': 'Restart all clients, because the revision has gone back.',
+  'patroni-unprotected': "Check that Patroni's primary is the server with all rows. Its old keys are back.",
+  'patroni-absent': 'Once Patroni has the right primary, start the Patroni servers that you stopped.',
+  'no-hash': 'Check the data with your applications. The snapshot had no hash.',
+  'history-unknown': 'Look for newer writes in the copies that could not be compared, before you clean up.',
+  'newer-survivor': "Look for newer writes in the members' old data, before you clean up.",
+  'backup-may-be-newer': 'Look for newer writes in the backups, before they are pruned.',
+}
+
+const remainingWarnings = (decision: Restoring<Revised>): string[] =>
+  [...warningsOf(decision), ...consequencesForLeases(decision)].flatMap(
+    ({ code }) => own(tasksAfterWarning, code) ?? [],
+  )
 
 function leftToDo({ request, survey, progress }: Revised, leftOut: string): string[] {
   const { plan, restored, kubernetes, saved = [] } = progress

@@ -1,0 +1,65 @@
+import type { StepView } from '../../workflows/contract/ports.ts'
+
+/** Reduces a run's steps to its phases and changes. */
+
+interface Branch {
+  readonly step: StepView
+  readonly inner: Branch[]
+}
+
+function treeOf(steps: readonly StepView[]): readonly Branch[] {
+  const [top, open]: [Branch[], Branch[]] = [[], []]
+  for (const step of steps) {
+    while ((open.at(-1)?.step.depth ?? -1) >= step.depth) open.pop()
+    const branch = { step, inner: [] }
+    ;(open.at(-1)?.inner ?? top).push(branch)
+    open.push(branch)
+  }
+  return top
+}
+
+const troubled: ReadonlySet<string> = new Set(['failed', 'waiting', 'asking', 'skipped', 'rescued'])
+
+const isTroubled = ({ status }: StepView): boolean => troubled.has(status)
+
+/** Text that names `label` as a whole word, so that `h1` is not found in `h10`. */
+const names = (text: string, label: string): boolean =>
+  ` ${text} `.replace(/[:,.]? /g, '  ').includes(` ${label.replace(/[:,.]? /g, '  ')} `)
+
+/**
+ * Returns the headings at depth 0, each followed by its changes and questions. Checks appear only while they run or if
+ * they went wrong. A step in a loop is labelled with its item, unless it names that already. A step without a role,
+ * such as a fleet's cluster or a step of an earlier release, counts as a change.
+ */
+export function outlineOf(steps: readonly StepView[]): readonly StepView[] {
+  const lines: StepView[] = []
+  function visit({ step, inner }: Branch, items: readonly string[], heading?: StepView): readonly Row[] {
+    const { role, status, summary } = step
+    if (status === 'notNeeded') return []
+    const label = items.filter((item) => !names(summary, item))
+    const own = label.length === 0 ? step : { ...step, summary: `${label.join(', ')}: ${summary}` }
+    // Inside a loop, headings would repeat for every item.
+    const isHeading = role === 'phase' || (role === 'group' && items.length === 0)
+    const below = inner.flatMap((one) =>
+      visit(one, role === 'item' ? [...items, summary] : items, isHeading ? own : heading),
+    )
+    if (role === undefined) return [{ step: own, heading }, ...below]
+    // A group takes on the trouble of its steps, which then say more about it.
+    const isCause = isTroubled(step) && (status === 'rescued' || !below.some((one) => isTroubled(one.step)))
+    const isAtWork = role === 'check' && status === 'running'
+    if (isCause && status === 'rescued') return [...below, { step: own, heading }]
+    return isCause || isAtWork ? [{ step: own, heading }, ...below] : below
+  }
+  let above: StepView | undefined
+  for (const { step, heading } of treeOf(steps).flatMap((branch) => visit(branch, []))) {
+    if (heading && heading !== above) lines.push({ ...heading, role: 'phase', depth: 0 })
+    above = heading
+    lines.push({ ...step, depth: heading ? 1 : 0 })
+  }
+  return lines
+}
+
+interface Row {
+  readonly step: StepView
+  readonly heading: StepView | undefined
+}
