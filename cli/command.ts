@@ -55,7 +55,7 @@ export interface Invocation {
   readonly environment: NodeJS.ProcessEnv
   /** Prints the command's result: `json` on one line with `--json`, otherwise `text`. */
   print(json: unknown, text: string): void
-  /** Set by `--local`. `environment` then holds the settings of the local installation. */
+  /** Set for a command that runs locally. `environment` then holds the settings of the local installation. */
   readonly local?: Local
 }
 
@@ -68,6 +68,8 @@ export interface LocalWorkspace {
 export interface Local extends LocalWorkspace {
   /** What the command does with runs. Determines whether an interrupted run is resumed. */
   readonly purpose: 'lists' | 'shows' | 'starts' | 'continues' | 'keeps'
+  /** True if the command runs locally without having been told to, and has said so. */
+  readonly isDefault?: boolean
   /** Aborts on Ctrl-C, or when the command that started the local servers exits. The abort reason is the exit code. */
   readonly leave: AbortController
 }

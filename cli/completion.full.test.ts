@@ -61,11 +61,15 @@ for (const [shell, script] of Object.entries(tries)) {
   })
 }
 
-test('the help names every command in a group, on a terminal of 80 by 24', async () => {
-  const lines = (await quorate(['help'])).out.trimEnd().split('\n')
-  expect(lines.length).toBeLessThan(24)
-  const words = lines.filter((one) => one.startsWith('  ')).flatMap((one) => one.slice(13).split(/[ ,…]+/))
-  expect(new Set(words.filter(Boolean))).toEqual(new Set(commands.map(({ name }) => name.split(' ')[0])))
+test('the help leads with eight commands, counts the others, and lists them one step away', async () => {
+  const namesIn = (text: string) => [...text.matchAll(/^  (\S+(?: \S+)*)  /gm)].map(([, name]) => name)
+  const { out } = await quorate(['help'])
+  expect(namesIn(out)).toHaveLength(8)
+  expect(out).toContain(`${commands.length - 8} more commands`)
+  expect(out.split('\n').length).toBeLessThan(24)
+  expect(new Set(namesIn((await quorate(['help', 'all'])).out))).toEqual(
+    new Set(commands.map(({ name }) => name)),
+  )
   for (const words of [[], ['all'], ...commands.map(({ name }) => name.split(' '))])
     expect((await quorate(['help', ...words])).out.split('\n').filter((one) => widthOf(one) > 80)).toEqual([])
 })

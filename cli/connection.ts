@@ -7,7 +7,7 @@ import type { LocalAsked, LocalStack } from './stack/local.ts'
 
 /**
  * Connects to Temporal for the duration of one command. Uses the configured server, or else the one that `quorate up`
- * started. With `--local`, starts or joins the servers for that inventory.
+ * started. For a local command, starts or joins the servers for that inventory.
  */
 export async function withConnection<Answer>(
   invocation: Pick<Invocation, 'environment'> | (Invocation & LocalAsked),

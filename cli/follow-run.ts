@@ -1,6 +1,6 @@
 import type { TemporalConnection } from '../client/connection.ts'
 import type { RunSnapshot } from '../client/run.ts'
-import { type Invocation, type ExitCode, exitCodes } from './command.ts'
+import { type Invocation, type ExitCode, exitCodes, UsageError } from './command.ts'
 import { currentUser } from './identity.ts'
 import { withInterrupt } from './interrupt.ts'
 import { exitCodeOf, runJson } from './run-outcome.ts'
@@ -19,13 +19,13 @@ export const startFlags = {
 }
 
 /** Help text shared by all commands that follow a run. */
-export const keysHelp = `Keys in a terminal: r retry, s skip, b roll back, a abort, y approve, n reject, c confirm, e answer,
-p pause or resume, q detach. If a decision is not available, pressing its key shows why.
+export const keysHelp = `In a terminal, type an answer and press Enter: y approve, n reject, c confirm, e answer, r retry, s skip,
+b roll back, a abort, p pause or resume. A comment or a value follows after a space. q detaches.
 
 --json prints one line of JSON for each change (at, phase, changed steps, waiting, progress, members). The last
 line is the run, in the format of \`quorate show --json\`.`
 
-/** Follows a run that was just started. With `--detach`, prints only its ID and the command and link to follow it. */
+/** Follows a run that was just started. With `--detach`, waits only until a worker has accepted its inputs. */
 export async function afterStart(
   connection: TemporalConnection,
   id: string,
@@ -34,9 +34,32 @@ export async function afterStart(
 ): Promise<ExitCode> {
   const { flags, print } = invocation
   if (!flags.on('detach')) return watchToEnd(connection, id, invocation, untilScheduled)
+  await requireAccepted(connection, id, invocation)
   const link = connection.ui?.run(id)
   print({ id, link }, [id, `quorate watch ${shortId(id)}`, ...(link === undefined ? [] : [link])].join('\n'))
   return exitCodes.done
+}
+
+const acceptedWithinMs = 30_000
+
+/** Throws `UsageError` if the worker refuses the inputs of a run that was just started. */
+async function requireAccepted(
+  connection: TemporalConnection,
+  id: string,
+  { terminal }: Invocation,
+): Promise<void> {
+  const { watchRun } = await import('../client/watch-run.ts')
+  const signal = AbortSignal.timeout(acceptedWithinMs)
+  for await (const update of watchRun(connection, id, { everyMs: 100, signal })) {
+    if (update.kind !== 'seen') continue
+    const { open, ending, status } = update.run
+    if (ending?.phase !== 'done' && ending?.type === 'InputError') throw new UsageError(ending.message)
+    // A failed run reports its phase before it closes.
+    if (!open || (status && status.view.phase !== 'starting' && status.view.phase !== 'failed')) return
+  }
+  terminal.err(
+    `No worker has checked the inputs within ${acceptedWithinMs / 1000} s, so the run may still be refused.`,
+  )
 }
 
 /** Follows a run until it finishes or the user detaches. When piped, also returns once the run needs a decision. */
@@ -49,6 +72,7 @@ export async function watchToEnd(
   const json = flags.on('json')
   const { follow } = await import('./view/follow.ts')
   const { followOutput } = await import('./recent-output.ts')
+  const { noteShown } = await import('./shown-questions.ts')
   const { decide } = await import('../client/decide.ts')
   return withInterrupt(async (interrupt, abort) => {
     const last = await follow(connection, id, {
@@ -66,6 +90,7 @@ export async function watchToEnd(
         person: { name: currentUser(environment), signs: connection.keys?.().key !== undefined },
       },
     })
+    noteShown(environment, last)
     if (json && last !== undefined) terminal.out(JSON.stringify(runJson(last)))
     const left: unknown = local?.leave.signal.reason
     if (interrupt.aborted || left === exitCodes.interrupted)

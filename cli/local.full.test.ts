@@ -21,7 +21,8 @@ afterAll(() => rmSync(home, { recursive: true }))
 const [good, bad] = [join(home, 'good.yaml'), join(home, 'bad.yaml')]
 writeFileSync(good, 'inventory: 1\nhosts: {}\n')
 writeFileSync(bad, 'clusters: {}\n')
-const environment = { QUORATE_HOME: home, QUORATE_INVENTORY: good }
+// The address of a server that is down keeps commands from running locally by default.
+const environment = { QUORATE_HOME: home, QUORATE_INVENTORY: good, TEMPORAL_ADDRESS: '127.0.0.1:1' }
 const inspect = ['run', 'etcd-inspect', '--cluster', 'prod']
 
 test.each([
@@ -38,6 +39,19 @@ test.each([
 ])('bad usage is refused before a server starts (%#)', async (argv, text) => {
   expect(await quorate(argv, environment)).toEqual({ code: 2, out: expect.stringMatching(text) })
   expect(readdirSync(home, { recursive: true }).filter((path) => path.includes('temporal-'))).toEqual([])
+})
+
+test('a configured server that is down is not replaced, and a schedule always needs one', async () => {
+  expect(await quorate(inspect, environment)).toEqual({
+    code: 4,
+    out: expect.stringMatching(/did not run locally, because TEMPORAL_ADDRESS is set.* add --local/),
+  })
+  const alone = { ...environment, TEMPORAL_ADDRESS: '' }
+  expect((await quorate(['schedule', 'etcd-backup', '-c', 'prod', '--every', '1h'], alone)).code).toBe(4)
+  expect(await quorate([...inspect, '--detach'], alone)).toEqual({
+    code: 2,
+    out: expect.stringContaining('--detach would stop the local servers'),
+  })
 })
 
 test("the settings of the company's installation do not apply", () => {

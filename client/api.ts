@@ -35,7 +35,7 @@ export interface Client {
   show(id: string): Promise<CurrentRun>
   /** Yields the run on every change, until it finishes. Keeps waiting while Temporal is unreachable. */
   follow(id: string, options?: { readonly signal?: AbortSignal }): AsyncIterable<CurrentRun>
-  /** Answers the question shown in `run`, never a later question. Returns the run's response. */
+  /** Answers the question shown in `run`, never a later question. Returns the run's response. A repetition reports the first decision. */
   decide(run: CurrentRun, decision: DecisionWord, options?: DecisionOptions): Promise<string>
   /** Stops a run after its current step, without a rollback. */
   cancel(id: string): Promise<void>

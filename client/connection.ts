@@ -222,7 +222,7 @@ function lazyConnection(options: ConnectionOptions, proxy: string | undefined): 
 function unreachable(address: string, error: unknown): Unreachable {
   return new Unreachable(
     temporalRefusal(address, messageOf(error)) ??
-      `Temporal is not responding at ${address} (${whyUnreachable(error)}). Set TEMPORAL_ADDRESS. To work on your hosts without a server, add --local to \`quorate run\`, or start \`quorate up --inventory FILE\`. On its own, \`quorate up\` starts a lab.`,
+      `Temporal is not responding at ${address} (${whyUnreachable(error)}). Check the server and TEMPORAL_ADDRESS. If you have none, \`quorate up\` runs one: with --inventory FILE for your hosts, otherwise for a lab.`,
     { cause: error },
   )
 }

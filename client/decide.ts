@@ -1,14 +1,16 @@
 import { randomUUID } from 'node:crypto'
-import { WorkflowUpdateFailedError } from '@temporalio/client'
+import { ApplicationFailure, WorkflowUpdateFailedError } from '@temporalio/client'
 import { defined } from '../dsl/util/json.ts'
-import type { UpdateName } from '../workflows/contract/ports.ts'
-import type { RunStatus, UpdateAnswer, UpdateArgument } from '../workflows/contract/run-api.ts'
+import type { UpdateName, Waiting } from '../workflows/contract/ports.ts'
+import type { FirstDecision, RunStatus, UpdateAnswer, UpdateArgument } from '../workflows/contract/run-api.ts'
 import { asOwner } from '../dsl/policy/owner.ts'
 import { isUnnamed } from '../dsl/policy/person.ts'
 import { decisionStatement, type SignedStatement } from '../dsl/policy/signed.ts'
 import { shortened } from '../dsl/util/text.ts'
 import { type ConnectionKeys, type TemporalConnection, isUnreachable } from './connection.ts'
-import { isNotFound, NoSuchRun, Rejected, Unreachable, unlessNotFound } from './errors.ts'
+import { AlreadyDecided, isNotFound, NoSuchRun, Rejected, Unreachable, unlessNotFound } from './errors.ts'
+import { readEvidence } from './query.ts'
+import { repeatedAnswer, type Repetition, repetitionOf } from '../views/run/first-decision.ts'
 
 export interface DecideOptions {
   /** Signs the decision. Defaults to the connection's keys. */
@@ -21,6 +23,9 @@ export interface DecideOptions {
  * Sends a user's decision to a run and returns the run's response. Throws `Rejected` with the reason if the run does
  * not accept the decision. Throws `Unreachable` if no worker picks up the decision in time; a worker may still process
  * it later, so check the run before deciding again.
+ *
+ * A decision that comes second changes nothing, also once the run has finished. If the same person sent the same one,
+ * the response has `first`. Otherwise, this throws `AlreadyDecided`. Pass the `ask` of the question that the user saw.
  */
 export async function decide(
   connection: TemporalConnection,
@@ -40,8 +45,15 @@ export async function decide(
       return handle.executeUpdate<UpdateAnswer, [UpdateArgument]>(decision, { args, updateId })
     }, timeoutMs)
   } catch (error) {
-    if (error instanceof WorkflowUpdateFailedError) throw new Rejected(error.cause?.message ?? error.message)
-    if (isNotFound(error)) throw new Rejected(`Run ${id} has finished and no longer accepts decisions.`)
+    if (error instanceof WorkflowUpdateFailedError) throw refusalOf(error)
+    if (isNotFound(error)) {
+      const repetition = await findRepetition(connection, id, decision, argument)
+      if (repetition?.isSame) return repeatedAnswer(repetition)
+      const finished = `Run ${id} has finished and no longer accepts decisions.`
+      throw repetition
+        ? new AlreadyDecided(`${repetition.message} ${finished}`, repetition.first)
+        : new Rejected(finished)
+    }
     if (isTimeout(error)) {
       throw new Unreachable(
         `No worker picked up the decision for ${id} within ${timeoutMs / 1000} s. A worker (\`quorate worker\`) may still process it later. Check \`quorate show ${id}\` before you decide again.`,
@@ -49,6 +61,27 @@ export async function decide(
     }
     throw error
   }
+}
+
+function refusalOf({ cause, message }: WorkflowUpdateFailedError): Rejected {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- see `FirstDecision`
+  const first = cause instanceof ApplicationFailure && (cause.details?.[0] as FirstDecision | undefined)
+  const why = cause?.message ?? message
+  return first ? new AlreadyDecided(why, first) : new Rejected(why)
+}
+
+/** Looks for the decision that came before this one. `waiting` is the run's current question. */
+export async function findRepetition(
+  connection: TemporalConnection,
+  id: string,
+  decision: UpdateName,
+  { by = '', reason = '', comment = reason, value, reload, ask, step }: UpdateArgument,
+  waiting?: Waiting,
+): Promise<Repetition | undefined> {
+  const evidence = await unlessNotFound(readEvidence(connection, id, DECISION_TIMEOUT_MS))
+  const written = reload ? 'reload' : typeof value === 'string' ? value : JSON.stringify(value)
+  const later = { decision, by, comment, ...defined({ value: written, ask, step }) }
+  return evidence && repetitionOf(evidence.entries, later, waiting)
 }
 
 const signaturesOf = (statement: SignedStatement, { key, owner }: ConnectionKeys = {}) =>

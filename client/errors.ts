@@ -1,3 +1,5 @@
+import type { FirstDecision } from '../workflows/contract/run-api.ts'
+
 /** Errors that callers need to tell apart. Each message says what happened, where, and what to do next. */
 
 /** Temporal or a worker did not respond. Nothing was started, or the outcome is unknown. */
@@ -8,6 +10,16 @@ export class Unreachable extends Error {
 /** The request is invalid, for example because there is no such run. Nothing was changed. */
 export class Rejected extends Error {
   override readonly name = 'Rejected'
+}
+
+/** The decision came second, and differs from the first or may be meant for another question. Nothing was changed. */
+export class AlreadyDecided extends Rejected {
+  readonly first: FirstDecision
+
+  constructor(message: string, first: FirstDecision) {
+    super(message)
+    this.first = first
+  }
 }
 
 /** The named run does not exist or is not active. */

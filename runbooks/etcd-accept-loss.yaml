@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-accept-loss
 title: Accept the served data after a reset, a clone or a loss
 situation: The cluster has lost writes or has split
+listed: diagnosis
 description: |
   Use this when etcd-inspect reports lost writes but you want to keep the data that is served, for example because you
   reset, cloned or restored the cluster yourself. After approval, the run records a new timeline on the hosts and takes

@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-after-change
 title: Update everything that depends on the member list
 situation: A run was interrupted
+listed: diagnosis
 description: |
   Every runbook that adds, removes or moves members calls this one at the end. Run it yourself after a manual change to
   the firewall, hosts files, HAProxy, kube-apiserver, Patroni or Prometheus. Each step reads the current members from

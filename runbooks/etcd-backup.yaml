@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-backup
 title: Back up, verify and prune
 situation: You need to take or test a backup
+listed: first
 description: |
   The run takes a snapshot from a healthy member, preferably a follower, whose data matches the majority. It verifies
   the snapshot, encrypts it with age and stores it with a manifest in every destination (hosts or S3) listed under

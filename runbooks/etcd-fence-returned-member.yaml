@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-fence-returned-member
 title: Fence an old member that has come back after a recovery
 situation: A decommissioned host is back online
+listed: diagnosis
 description: |
   Workers start this runbook by themselves when a host that a recovery left out answers over SSH again. The approval of
   the recovery covers it, so such a run needs no rule in the policy, no further approval and no lock. It compares the

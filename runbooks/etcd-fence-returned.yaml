@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-fence-returned
 title: Fence decommissioned hosts that have come back online
 situation: A decommissioned host is back online
+listed: diagnosis
 description: |
   A host may be unreachable when its member is removed or its cluster is restored. If it comes back later, it can serve
   stale data to clients. The inventory lists such hosts under `leftOut`. When one of them responds again, the run stops

@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-finish-join
 title: Finish or undo an interrupted member addition
 situation: A run was interrupted
+listed: diagnosis
 description: |
   An interrupted run or `kubeadm join` can leave behind a member that never started or is still a learner. Such a member
   prevents etcd from adding others, and most runbooks refuse to start. The run removes any member that never started,

@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-finish-move
 title: Finish or roll back an interrupted move
 situation: A run was interrupted
+listed: diagnosis
 description: |
   A terminated or aborted move can leave a member halfway between two hosts. The run compares the member's raft logs on
   both hosts. If the member has not run on the new host, it is returned to the old one, and you can move it again with

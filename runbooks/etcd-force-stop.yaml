@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-force-stop
 title: Back up and stop a cluster that is unhealthy or split
 situation: The cluster has lost writes or has split
+listed: diagnosis
 description: |
   Use this to stop members that serve the wrong data, for example because they started without their data disk. After
   approval, the run backs up each cluster that is serving on the members' hosts, and stops etcd on all of them that it

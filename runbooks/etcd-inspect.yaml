@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-inspect
 title: Inspect a cluster and its hosts, and recommend next steps
 situation: You want to check a cluster's health
+listed: first
 description: |
   The run queries each member individually and checks each host over SSH. It reports the leader, lagging members, data
   mismatches, database sizes, disks, clocks, certificates, versions and connectivity between hosts. It reads the etcd

@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-maintenance
 title: Reclaim unused database space, one member at a time, leader last
 situation: The database is full or fragmented
+listed: first
 description: |
   The run takes a backup, compacts old revisions and defragments each database that has enough reclaimable space to
   justify the pause. It defragments one member at a time, and only while all others are healthy. The leader goes last

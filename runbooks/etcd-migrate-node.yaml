@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-migrate-node
 title: Move a member to another host by copying its data directory
 situation: A host must be retired
+listed: first
 description: |
   The member keeps its ID, name and data, and gets a new address. To minimize its downtime, the run copies the data
   directory while the member is still running, then syncs the copy after stopping it. The old data directory is moved

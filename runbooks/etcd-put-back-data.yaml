@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-put-back-data
 title: Restore the data that an interrupted restore moved aside
 situation: A run was interrupted
+listed: diagnosis
 description: |
   A restore moves the old data aside before it activates the restored data. If it is terminated between those steps, a
   second recovery finds no survivor. This run moves the old directories back to their original paths. It only considers

@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-recover
 title: Recover a cluster from any outage
 situation: The cluster has lost quorum
+listed: first
 description: |
   Use this when the cluster has lost quorum, serves the wrong data or has split. The run examines every copy of the data
   and proposes the least that works: it starts what is stopped, finishes or undoes an interrupted restore, rebuilds the

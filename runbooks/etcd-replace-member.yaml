@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-replace-member
 title: Replace a member with a new one
 situation: A member has failed or must be replaced
+listed: first
 description: |
   Use this for a member that has failed, whose data differs from the others, or whose host must be retired. The new
   member starts as a non-voting learner with no data, and is promoted once it is in sync. A failed member is fenced and

@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-restore-keys
 title: Restore keys while the cluster is running
 situation: Data was deleted or corrupted by mistake
+listed: first
 description: |
   The run reads an earlier state of a key, a prefix, a Kubernetes namespace or all keys: by default, the state before
   the latest burst of deletions. It uses the cluster's own history if possible, and otherwise the backups. etcd-key-history shows

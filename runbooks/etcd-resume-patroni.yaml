@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-resume-patroni
 title: Give Patroni a primary after a restore
 situation: A run was interrupted
+listed: diagnosis
 description: |
   A restore keeps Patroni on hold if it cannot tell which PostgreSQL server has all rows, or whether the site is a
   standby cluster. Start the missing servers, then run this to compare them again. If a server is gone for good, name the

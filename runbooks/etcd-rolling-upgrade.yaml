@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-rolling-upgrade
 title: Change the etcd version, one member at a time, leader last
 situation: You need a different etcd version
+listed: first
 description: |
   The run moves the cluster to the next minor version, or to a higher or lower patch release of the same minor version.
   It first takes a backup, copies the new binaries to every host, verifies their digests and checks that the new version

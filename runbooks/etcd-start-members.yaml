@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-start-members
 title: Start stopped members
 situation: A member is stopped
+listed: diagnosis
 description: |
   Use this when the cluster has quorum but a member is stopped, for example after an interrupted run or a host repair.
   The run starts each member on its current host with its existing data, and waits until it is healthy. It refuses to

@@ -3,6 +3,7 @@ runbook: 1
 name: etcd-update-inventory
 title: Update the inventory after changes that were made by hand
 situation: The inventory is out of date
+listed: diagnosis
 description: |
   Use this when someone has renamed a member, moved its data, or changed its ports or URLs by hand. The run finds each
   member by its process and its ID, and writes what is in force to the inventory. It changes nothing on the hosts, and

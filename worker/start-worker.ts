@@ -27,6 +27,7 @@ import { loadInventory } from './inventory/inventory.ts'
 import { keepDroppingOutdated } from './inventory/drop-outdated.ts'
 import { shareInventory } from './inventory/shared.ts'
 import { learnChannels, learnInventory } from './settings/known-secrets.ts'
+import { installationKey } from './locks/cluster-marks.ts'
 import { LockLeases } from './locks/marks.ts'
 import { type OpenRecord, openRecord } from './record/open-record.ts'
 import { keepPolicy, loadPolicy } from './settings/policy.ts'
@@ -158,6 +159,7 @@ async function serve(
   const marks = new LockLeases(
     environment,
     ownLocks(client, taskQueue, (key, cluster) => gate.mayMark(key, cluster)),
+    configuration.isTemporary ? undefined : installationKey(configuration.stateDirectory),
   )
   const attributes = searchAttributes(connection, temporal)
   const [advice, codePath] = await Promise.all([attributes.register(), loadWorkflowBundle()])

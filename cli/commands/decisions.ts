@@ -27,8 +27,9 @@ const reload = { help: 'read the runbook again, show the difference, and ask whe
 const yes = { short: 'y', help: 'with --reload, go on without asking' }
 const details = `${runHelp}
 
-With --ask, the decision applies only to that question, so the command is safe to repeat. Otherwise it applies to the current
-question. The decision is recorded under $QUORATE_BY, or USER@MACHINE by default. \`quorate show\` lists all decisions.
+A decision that is sent twice changes nothing, and reports the first. With --ask, it applies only to that question. Otherwise it
+applies to the current question, unless it repeats your last decision and no command has shown you that question yet.
+The decision is recorded under $QUORATE_BY, or USER@MACHINE by default. \`quorate show\` lists all decisions.
 
 The command signs as the owner of this machine's worker, if it can read that key. A policy can require a personal
 key instead: set QUORATE_KEY=FILE (see \`quorate key\`).
@@ -82,27 +83,33 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
     run: (invocation) =>
       withConnection(invocation, async (connection, stack) => {
         const { positionals, print, environment } = invocation
-        const { findRun } = await import('../../client/run.ts')
+        const { findRunToWatch } = await import('../../client/run.ts')
+        const { wasShown } = await import('../shown-questions.ts')
         const { awaitStatus } = await import('../../client/watch-run.ts')
-        const { boundTo, confirmDecision, decide } = await import('../../client/decide.ts')
-        const id = await findRun(connection, positionals[0])
+        const { boundTo, confirmDecision, decide, findRepetition } = await import('../../client/decide.ts')
+        const id = await findRunToWatch(connection, positionals[0])
         const status = await awaitStatus(connection, id)
         const held = heldNumber(invocation)
         const { ask: current, ...question } = boundTo(status)
-        // The user may not have seen the current question, so a policy can require them to pass its number.
+        const given = { ...argumentOf(invocation), by: currentUser(environment), door: 'cli' }
+        const waiting = status?.view.waiting
+        const mayRepeat =
+          status && (current ?? 0) > 1 && given.ask === undefined && !wasShown(environment, status)
+        const repetition = mayRepeat && (await findRepetition(connection, id, name, given, waiting))
+        // Without the question's number, the run reports a repetition. A policy can also require users to pass it.
         const seen =
           flags['step'] === undefined
             ? { hash: question.hash }
-            : { ...question, ask: status?.view.waiting?.needsAsk ? undefined : current }
-        const argument = {
-          ...defined({ ...seen, ...argumentOf(invocation) }),
-          by: currentUser(environment),
-          door: 'cli',
-        }
+            : {
+                ...question,
+                ...(repetition && { step: undefined }),
+                ask: waiting?.needsAsk || repetition ? undefined : current,
+              }
+        const argument = { ...defined(seen), ...given }
         const accepted = await (held === undefined
           ? decide(connection, id, name, argument)
           : confirmDecision(connection, id, status, { number: held, by: argument.by, door: 'cli' }))
-        if (invocation.flags.on('reload')) {
+        if (invocation.flags.on('reload') && !accepted.first) {
           const { reviewReload } = await import('../review-reload.ts')
           const code = await reviewReload(connection, id, accepted, { ...invocation, argument })
           if (code !== exitCodes.done) return code

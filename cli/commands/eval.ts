@@ -27,7 +27,7 @@ Exit codes: 1 the evaluation failed; 2 the expression or an input is invalid.`,
   run: async (invocation) => (await import('../eval/evaluate.ts')).printEvaluation(invocation),
 }
 
-const withRun = orLocal('shows', alone)
+const withRun = orLocal('shows', alone, 'follows')
 
 export const evalCommand: Command = {
   ...withRun,

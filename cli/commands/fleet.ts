@@ -39,7 +39,7 @@ leading ! excludes clusters (!prod-eu).`,
     const [runbook = ''] = positionals
     const request = fleetRequestOf(runbook, flags)
     const reason = flags.text('reason')
-    return withConnection(invocation, async (connection) => {
+    return withConnection({ ...invocation, detaches: flags.on('detach') }, async (connection) => {
       const { startFleet } = await import('../../client/start-fleet.ts')
       const memo = { by: currentUser(environment), ...(reason !== undefined && { reason }) }
       return afterStart(connection, await startFleet(connection, request, memo), invocation)

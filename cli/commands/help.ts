@@ -8,7 +8,7 @@ export function helpCommand(all: () => readonly ResolvedCommand[]): Command {
   return {
     name: 'help',
     usage: '[COMMAND | all]',
-    summary: 'list all commands, or describe one',
+    summary: 'list the commands, or describe one',
     positionals: { min: 0, max: 3 },
     async run({ positionals, flags, terminal }) {
       const name = positionals.join(' ')
@@ -22,7 +22,7 @@ export function helpCommand(all: () => readonly ResolvedCommand[]): Command {
 
 function helpOn(name: string, commands: readonly ResolvedCommand[]): string {
   if (name === '') return overview(commands)
-  if (name === 'all') return listed(commands)
+  if (name === 'all') return everything(commands)
   const command = commands.find((one) => one.name === name)
   if (command) return commandHelp(command)
   const family = commands.filter((one) => one.name.startsWith(`${name} `))
@@ -74,8 +74,10 @@ const fitted = (text: string, head: string): readonly string[] =>
     ? [`${head}${text}`]
     : hanging(text, helpColumns, head, head.length)
 
-function listed(commands: readonly ResolvedCommand[]): string {
-  const width = Math.max(...commands.map(({ name }) => name.length))
+function listed(
+  commands: readonly ResolvedCommand[],
+  width = Math.max(...commands.map(({ name }) => name.length)),
+): string {
   return commands.flatMap(({ name, summary }) => fitted(summary, `  ${name.padEnd(width)}  `)).join('\n')
 }
 
@@ -94,16 +96,39 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   Help: ['docs', 'help', 'version', 'completion'],
 }
 
+/** The commands that lead from an unknown cluster to a backup, and from an outage to a recovery. */
+const mainCommands = [
+  'inventory discover',
+  'runbooks',
+  'plan',
+  'run',
+  'runs',
+  'watch',
+  'backups',
+  'audit list',
+]
+
 function overview(commands: readonly ResolvedCommand[]): string {
-  const wordOf = (word: string): string => (commands.some(({ name }) => name === word) ? word : `${word} …`)
+  const main = mainCommands.flatMap((name) => commands.filter((one) => one.name === name))
   return [
     'quorate COMMAND: durable runbooks for clusters that must not lose quorum',
     '',
-    ...Object.entries(groups).map(([title, words]) => `  ${title.padEnd(11)}${words.map(wordOf).join(', ')}`),
+    listed(main),
     '',
     `Troubleshooting? Start with: quorate run ${systemOf().runbooks.inspect} --cluster NAME`,
+    'No cluster at hand? Try: quorate demo',
     '',
-    'Use `quorate help COMMAND` for details or `quorate help all` for a full list.',
+    `${commands.length - main.length} more commands, and the exit codes: quorate help all`,
+    'Details of one: quorate help COMMAND',
+  ].join('\n')
+}
+
+function everything(commands: readonly ResolvedCommand[]): string {
+  const width = Math.max(...commands.map(({ name }) => name.length))
+  const named = (word: string) => commands.filter(({ name }) => name.split(' ')[0] === word)
+  return [
+    ...Object.entries(groups).flatMap(([title, words]) => [title, listed(words.flatMap(named), width)]),
+    '',
     'All commands accept --json. RUN is a full or partial ID, and can be omitted if',
     'only one run is active. Exit codes: 0 done; 1 failed, rolled back, aborted or',
     'cancelled; 2 invalid input, nothing started; 3 waiting for a decision;',

@@ -18,15 +18,16 @@ import {
   readOpenRunNotes,
   findWorkspaceOfRun,
 } from '../stack/local-place.ts'
+import type { LocalUse } from '../stack/local-default.ts'
 import { shortId } from '../view/short-id.ts'
 import { otherInventory, ownInventory, refuseOtherInventory } from '../files/inventory-file.ts'
 import { joinedUp } from '../home.ts'
 
 const localFlags = {
-  local: { help: 'use a local Temporal server, worker and audit log' },
+  local: { help: 'run on this machine even if there is an installation, without its audit log' },
   inventory: {
     value: 'FILE',
-    help: 'with --local: the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
+    help: 'for local runs: the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
   },
 }
 
@@ -57,33 +58,55 @@ function checkInventory(invocation: Invocation, command: Command, purpose: Local
 const namedRun = ({ positionals: [run], flags }: Invocation, { usage = '' }: Command): string | undefined =>
   /^\[?RUN\b/.test(usage) ? run : (flags.text('like') ?? flags.text('run'))
 
-/** Adds the `--local` flag to a command. The flag is implied when the command refers to a local run. */
-export const orLocal = (purpose: Local['purpose'], command: Command, checkedAs = purpose): Command => ({
+/**
+ * Lets a command run locally: with `--local`, if it names a local run, or if there is no sign of an installation. With
+ * `use` unset, the last does not apply.
+ */
+export const orLocal = (
+  purpose: Local['purpose'],
+  command: Command,
+  use?: LocalUse,
+  checkedAs = purpose,
+): Command => ({
   ...command,
   flags: { ...localFlags, ...command.flags },
   async run(invocation) {
-    const { environment } = invocation
-    const place = chosenPlace(invocation, command)
+    const { environment, flags, terminal } = invocation
+    const named = namedPlace(invocation, command)
+    const mayDefault = named === undefined && use !== undefined && !namesOtherLog(invocation, command)
+    const chosen = mayDefault
+      ? await (
+          await import('../stack/local-default.ts')
+        ).chooseLocalDefault(invocation, use, command.name === 'plan')
+      : {}
+    const place = 'place' in chosen ? chosen.place : named
     if (place === undefined) {
+      if (flags.on('inventory') && command.flags?.['inventory'] === undefined)
+        throw new UsageError('--inventory requires --local, because other workers use their own inventory.')
       checkInventory(invocation, command, checkedAs)
       return command.run(invocation).catch((error: unknown) => {
+        const advice = 'advice' in chosen ? chosen.advice : undefined
+        if (advice && error instanceof Error && error.name === 'Unreachable') error.message += `\n${advice}`
         throw withLocalRuns(error, environment)
       })
     }
+    if (named === undefined) terminal.err(`Running locally, with the audit log in ${place.directory}.`)
     return command.run({
       ...invocation,
       environment: localEnvironment(place, environment),
-      local: { ...place, purpose, leave: new AbortController() },
+      local: { ...place, purpose, leave: new AbortController(), isDefault: named === undefined },
     })
   },
 })
 
-function chosenPlace(invocation: Invocation, command: Command): LocalWorkspace | undefined {
+/** True if the command line names an audit log or a bundle. */
+const namesOtherLog = ({ flags, positionals }: Invocation, { usage = '' }: Command): boolean =>
+  flags.on('record') || (/^\[?(BUNDLE|URL)\b/.test(usage) && positionals.length > 0)
+
+function namedPlace(invocation: Invocation, command: Command): LocalWorkspace | undefined {
   const { flags, environment } = invocation
-  const given = flags.text('inventory')
-  if (flags.on('local')) return resolveLocalWorkspace(ownInventory(given, environment), environment)
-  if (given !== undefined && command.flags?.['inventory'] === undefined)
-    throw new UsageError('--inventory requires --local, because other workers use their own inventory.')
+  if (flags.on('local'))
+    return resolveLocalWorkspace(ownInventory(flags.text('inventory'), environment), environment)
   const run = namedRun(invocation, command)
   return run === undefined ? undefined : findWorkspaceOfRun(run, environment)
 }

@@ -21,9 +21,9 @@ With --like, repeats the inputs of an earlier run. One that approved or confirme
 With --at, the run is planned and approved now, and the command exits once it is scheduled. It holds no lock until its
 time, which can be up to 30 days ahead. It then checks everything again, and asks again if something has changed.
 
-With --local, no installation is needed: the command starts a Temporal server and a worker on this machine, and stops them
-on exit. If the command is interrupted or killed, the run is suspended; repeat the command to resume it. See
-docs/how-to/everything-down.md.
+If there is no sign of a Temporal server or another installation, the command runs locally: it starts a server and a worker on
+this machine, and stops them on exit. If it is interrupted, repeat it to resume the run. --local does so despite an installation.
+See \`quorate docs run\`.
 
 ${keysHelp}`,
   flags: {
@@ -116,7 +116,7 @@ async function timeAsked({ flags, local }: Invocation): Promise<string | undefin
     throw new UsageError('A remedy cannot start later. Remove --at or --under. Nothing was started.')
   if (local)
     throw new UsageError(
-      'With --local, no worker is left to start the run later. Remove --at, or use `quorate up` or `quorate install`. Nothing was started.',
+      'No worker is left to start a local run later. Remove --at, or use `quorate up` or `quorate install`. Nothing was started.',
     )
   const { requireStartTime } = await import('../../client/start-run.ts')
   requireStartTime(at)

@@ -4,20 +4,26 @@ import { printProblems } from '../../dsl/yaml/print.ts'
 import { type Command, unknownName, UsageError } from '../command.ts'
 import { loadLocalRunbooks } from '../files/runbook-files.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
-import { bySituation } from '../../dsl/program/situations.ts'
+import { asListed, type ListedProgram, type Listing } from '../../dsl/program/listing.ts'
+import type { RunbookGroup } from '../../views/runbook-groups.ts'
+import { countOf } from '../../dsl/util/text.ts'
 import { plainLine } from '../view/terminal.ts'
 import { availableWidth, table } from '../view/table.ts'
 
 export const runbooks: Command = {
   name: 'runbooks',
-  usage: '[NAME]',
-  summary: 'list all runbooks, or describe one with its inputs',
+  usage: '[NAME] [--all]',
+  summary: 'list the runbooks, or describe one with its inputs',
   details:
-    'Includes the built-in runbooks and all custom runbooks in QUORATE_RUNBOOKS, a list of directories separated by ":".',
+    'Lists the main runbooks and the custom ones in QUORATE_RUNBOOKS, a list of directories separated by ":". --json lists all.',
+  flags: {
+    all: { short: 'a', help: 'also list the less common runbooks, and those that a diagnosis recommends' },
+  },
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
     const found = await loadLocalRunbooks(environment)
-    const programs = found.flatMap(({ compiled }) => (compiled.ok ? [compiled.value] : []))
+    const programs = found.flatMap((one) => (one.compiled.ok ? [asListed(one.compiled.value, one)] : []))
+    const { listingOf, runbookGroups } = await import('../../views/runbook-groups.ts')
     const broken = found.filter(({ compiled }) => !compiled.ok).map(({ file }) => file)
     const [name] = positionals
     const chosen = name === undefined ? programs : programs.filter((program) => program.name === name)
@@ -31,27 +37,43 @@ export const runbooks: Command = {
       throw unknownName('runbook', name, names)
     }
     const columns = availableWidth(terminal)
-    if (flags.on('json')) terminal.out(JSON.stringify(chosen.map(asJson), null, 2))
+    if (flags.on('json'))
+      terminal.out(
+        JSON.stringify(
+          chosen.map((one) => asJson(one, listingOf(one))),
+          null,
+          2,
+        ),
+      )
     else if (name !== undefined) terminal.out(chosen.map((program) => page(program, columns)).join('\n'))
-    else terminal.out(listText(programs, columns))
+    else terminal.out(listText(runbookGroups(programs), flags.on('all'), columns))
     for (const file of broken) terminal.err(`${file} has problems. List them with: quorate lint ${file}`)
   },
 }
 
-/** Formats the runbooks as a table, grouped under one heading per situation. */
-function listText(programs: readonly Program[], columns: number): string {
-  const groups = bySituation(programs)
-  const rows = groups.flatMap(([, some]) => some.map(({ name, effect, title }) => [name, effect, title]))
+/** Formats the runbooks as a table, with one heading per group. */
+function listText(all: readonly RunbookGroup<ListedProgram>[], isWhole: boolean, columns: number): string {
+  const groups = all.filter(({ listed }) => isWhole || listed === 'first')
+  const rows = groups.flatMap((group) =>
+    group.runbooks.map(({ name, effect, title }) => [name, effect, title]),
+  )
   const [head, ...lines] = table(['RUNBOOK', 'EFFECT', 'DESCRIPTION'], rows, columns - 2).split('\n')
   const below = (count: number) => lines.splice(0, count).map((line) => `  ${line}`)
+  const hidden = all.flatMap((group) => group.runbooks).length - rows.length
   return [
     `  ${head}`,
-    ...groups.flatMap(([situation, some]) => [plainLine(situation), ...below(some.length)]),
+    ...groups.flatMap((group) => [plainLine(group.title), ...below(group.runbooks.length)]),
+    '',
+    ...(hidden > 0 ? [`${countOf(hidden, 'more runbook')}: quorate runbooks --all`] : []),
+    'Inputs of one: quorate runbooks NAME',
   ].join('\n')
 }
 
-function asJson({ name, title, situation, description, effect, file, inputs }: Program): object {
-  return { name, title, situation, description, effect, file, inputs }
+function asJson(
+  { name, title, situation, description, effect, file, inputs }: Program,
+  listed: Listing,
+): object {
+  return { name, title, situation, listed, description, effect, file, inputs }
 }
 
 function page(program: Program, columns: number): string {

@@ -21,6 +21,8 @@ export const show: Command = {
       const id = await findRun(connection, positionals[0])
       if (await showPlan(invocation, connection, id)) return
       const run = await describeRun(connection, id)
+      const { noteShown } = await import('../shown-questions.ts')
+      noteShown(invocation.environment, run)
       const evidence = await readEvidence(connection, run.id)
       if (flags.on('json')) return terminal.out(JSON.stringify({ ...runJson(run), evidence }, null, 2))
       const { columns } = terminal.size()

@@ -86,9 +86,7 @@ export function showEnd(terminal: Terminal, { file, differs, written, mode, back
   const isComplete = verified.every(({ differences, unknown }) => differences.length + unknown.length === 0)
   const check = isComplete ? [] : ['  quorate inventory check   # after fixing the above']
   const use = file === 'inventory.yaml' ? [] : [`  export QUORATE_INVENTORY=${argvText([file])}`]
-  const look = verified.map(
-    ({ cluster: name }) => `  quorate run etcd-inspect --cluster ${name}   # without a worker, add --local`,
-  )
+  const look = verified.map(({ cluster: name }) => `  quorate run etcd-inspect --cluster ${name}`)
   terminal.out(`\n${file} ${written ? 'was written' : 'is already up to date'}. Next:`)
   terminal.out([...use, ...check, ...look].join('\n'))
 }

@@ -4,7 +4,7 @@ import { directoriesIn } from './directories-in.ts'
 import { joinedUp } from '../home.ts'
 import type { Library } from '../../dsl/compile/compiler.ts'
 import type { RunbookFound, RunbookOnDisk } from '../../worker/runbooks/runbooks.ts'
-import type { Program } from '../../dsl/program/program.ts'
+import { asListed, type ListedProgram } from '../../dsl/program/listing.ts'
 
 /** Finds and compiles the built-in runbooks and those in `QUORATE_RUNBOOKS` and any extra directories. */
 export async function loadLocalRunbooks(
@@ -18,8 +18,8 @@ export async function loadLocalRunbooks(
 }
 
 /** Returns the runbooks that compile, by name. */
-export const programsOf = (found: readonly RunbookFound[]): ReadonlyMap<string, Program> =>
-  new Map(found.flatMap(({ name, compiled }) => (compiled.ok ? [[name, compiled.value]] : [])))
+export const programsOf = (found: readonly RunbookFound[]): ReadonlyMap<string, ListedProgram> =>
+  new Map(found.flatMap((one) => (one.compiled.ok ? [[one.name, asListed(one.compiled.value, one)]] : [])))
 
 /** Returns a cached version of `loadLocalRunbooks` that recompiles only after a file has changed. */
 export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<readonly RunbookFound[]> {

@@ -17,7 +17,8 @@ import { writeFiles, makePrivate } from './files.ts'
 import { writeValues } from './helm.ts'
 import { copyInventory, setUpBackups } from './inventory-copy.ts'
 import { programOutput, searchPath, writeOnce } from './machine.ts'
-import { writePolicy } from './policy.ts'
+import { teamIn } from '../files/starter-policy.ts'
+import { refuseRemoved, writePolicy } from './policy.ts'
 import { connectAsAdministrator, requireUnused, setUpPostgres } from './postgres.ts'
 import { setUpSchedules } from './schedules.ts'
 import { isStartable, scheduler, servicesOf } from './services.ts'
@@ -73,6 +74,8 @@ async function prepare({ flags, terminal: { err: say } }: Invocation) {
     : ['policy.yaml', 'inventory.yaml', 'values.yaml'].find((name) => existsSync(`${root}/${name}`))
   if (foreign)
     throw new UsageError(`${root}/${foreign} is not from this command. Move it to another directory.`)
+  const policy = existsSync(`${root}/policy.yaml`) ? await loadPolicy(`${root}/policy.yaml`) : undefined
+  if (earlier && policy) refuseRemoved(root, teamIn(flags), earlier, policy)
   const given = readGivenFiles(flags)
   const services = servicesOf(answers)
   const programs = [
@@ -94,7 +97,6 @@ async function prepare({ flags, terminal: { err: say } }: Invocation) {
       ? await copyInventory(inventory, helm === undefined, say)
       : undefined
   if (!copies) await loadInventory(`${root}/inventory.yaml`)
-  if (existsSync(`${root}/policy.yaml`)) await loadPolicy(`${root}/policy.yaml`)
   if (existsSync(settingsFileOf('console', root)))
     for (const [flag, file] of Object.entries({
       inventory: 'inventory.yaml',

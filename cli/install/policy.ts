@@ -6,8 +6,9 @@ import { openSigningKey } from '../../client/signing.ts'
 import { replaceFile } from '../../disk/durable.ts'
 import { type Policy, readPolicy } from '../../dsl/policy/policy.ts'
 import { invalidFile } from '../../worker/settings/settings-file.ts'
-import { signerEntry, starterPolicy } from '../files/starter-policy.ts'
-import type { InstallAnswers } from './answers.ts'
+import { UsageError } from '../command.ts'
+import { signerEntry, starterPolicy, type Team } from '../files/starter-policy.ts'
+import { answersFile, type InstallAnswers } from './answers.ts'
 import { scheduler, servicesOf } from './services.ts'
 import { routineRunbooks } from '../../dsl/systems.ts'
 
@@ -26,6 +27,23 @@ const lists = [
   ['operatorGroups', ['groups', 'operator']],
   ['auditorGroups', ['groups', 'auditor']],
 ] as const
+
+/**
+ * Throws `UsageError` if the command names someone who was removed from the policy. It may be an old command, so it
+ * must not bring them back.
+ */
+export function refuseRemoved(root: string, given: Team, earlier: InstallAnswers, policy: Policy): void {
+  for (const [key, [section, role]] of lists) {
+    const present = policy[section]?.[role] ?? []
+    const isRemoved = (name: string) =>
+      !present.includes(name) || (key === 'operators' && !Object.hasOwn(policy.signers ?? {}, name))
+    const removed = given[key].find((name) => earlier.team[key].includes(name) && isRemoved(name))
+    if (removed !== undefined)
+      throw new UsageError(
+        `${removed} was removed from ${root}/policy.yaml. Leave that name out. To add it again, first delete it from "${key}" in ${answersFile(root)}${key === 'operators' ? `, and delete ${root}/operators/${removed}` : ''}.`,
+      )
+  }
+}
 
 /** Writes the policy, or adds the new answers to it. Whoever was removed from it manually stays removed. */
 export function writePolicy(

@@ -9,7 +9,7 @@ import { shortId } from '../view/short-id.ts'
 import { isDraft, makeDirectory, replaceFile } from '../../disk/durable.ts'
 
 /**
- * The files used by `--local`. Each inventory has its own directory under `local/` in the home directory, so that a run
+ * The files of local runs. Each inventory has its own directory under `local/` in the home directory, so that a run
  * never continues against the hosts of a different inventory. Besides the Temporal database, the audit log and the
  * logs, the directory contains:
  *
@@ -92,7 +92,7 @@ export const localEnvironment = (
 const noteOf = ({ directory }: LocalWorkspace, id: string): string =>
   join(directory, 'runs', encodeURIComponent(id))
 
-const notedRuns = ({ directory }: LocalWorkspace): readonly string[] =>
+export const notedRuns = ({ directory }: LocalWorkspace): readonly string[] =>
   namesIn(join(directory, 'runs'))
     .filter((name) => !isDraft(name))
     .map(decodeURIComponent)

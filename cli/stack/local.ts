@@ -24,7 +24,7 @@ import { waitsForPerson } from '../view/follow.ts'
 import { shortId } from '../view/short-id.ts'
 
 /**
- * The servers used by `--local`. The first command starts the servers, and later commands share them. Before stopping
+ * The servers of local runs. The first command starts the servers, and later commands share them. Before stopping
  * the servers, the first command waits until the other commands have exited and no run has a step to execute. As a
  * result, nothing is left running once all commands have exited.
  */
@@ -136,7 +136,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
     )
   const say = terminal.err
   const binary = await rejectOnAbort(createBinaryFinder({ onProgress: say }).temporal(), signal)
-  say(`Starting Temporal on this machine. Its files are in ${directory}.`)
+  if (!local.isDefault) say(`Starting Temporal on this machine. Its files are in ${directory}.`)
   const id = `local-${createHash('sha256').update(directory).digest('hex').slice(0, 12)}`
   const servers = await startServers({ directory, id, binary, runs: 'all', hosts: 'real', environment, say })
   let connection: TemporalConnection | undefined

@@ -9,6 +9,7 @@ import {
   press,
   type PromptUser,
   type Prompt,
+  withResponse,
   withRun,
 } from './prompt.ts'
 import type { RecentOutput } from '../recent-output.ts'
@@ -40,7 +41,7 @@ export interface Controls {
 
 /**
  * Shows a run in a terminal. Redraws ten times a second, so that durations keep counting between polls. If `controls`
- * is set, the user can make decisions with single keys.
+ * is set, the user can type decisions.
  */
 export function liveRenderer(
   terminal: Terminal,
@@ -57,17 +58,9 @@ export function liveRenderer(
 
   /** The first visible line of a long question. */
   let scroll = { ask: 0, top: 0 }
-  let promptedMs = 0
-  const setPrompt = (next: Prompt): void => {
-    prompt = next
-    promptedMs = Date.now()
-  }
 
   const draw = (): void => {
     if (seen === undefined) return
-    const isOld =
-      prompt.kind === 'idle' && prompt.said?.bad === false && Date.now() - promptedMs > ANSWER_SHOWN_MS
-    if (isOld) prompt = idle
     const { columns, rows } = terminal.size()
     const printed = seen.status && output?.of(seen.status.run.key)
     const options = {
@@ -94,26 +87,24 @@ export function liveRenderer(
     const fits = lines.slice(-Math.max(1, rows - 1)).map((line) => fittedStyled(line, columns))
     screen.draw(fits, columns)
   }
-  const send = async ({ choice, comment }: Extract<PromptEffect, { kind: 'decide' }>): Promise<void> => {
+  const send = async ({ decision, argument }: Extract<PromptEffect, { kind: 'decide' }>): Promise<void> => {
     if (controls === undefined) return
-    const field = choice.decision === 'answer' ? 'value' : choice.types === undefined ? 'comment' : 'typed'
-    const argument = { ...choice.bound, ...(comment === '' ? {} : { [field]: comment }) }
-    const said = await controls.decide(choice.decision, argument).then(
-      ({ message }) => ({ text: message, bad: false }),
+    const said = await controls.decide(decision, argument).then(
+      ({ brief, message }) => ({ text: brief ?? message, bad: false }),
       (error: unknown) => ({ text: messageOf(error), bad: true }),
     )
-    setPrompt({ kind: 'idle', said })
+    prompt = withResponse(prompt, { ...said, atMs: Date.now() }, argument.ask)
     draw()
   }
   const stopListening = keys?.listen((chunk) => {
-    if (prompt.kind === 'idle') scroll.top += scrollKeys.get(chunk) ?? 0
+    if (prompt.text === '') scroll.top += scrollKeys.get(chunk) ?? 0
     for (const key of keysIn(chunk)) {
       if (seen === undefined) {
         if (key === 'ctrl-c' || key === 'q') controls?.leave()
         continue
       }
-      const { prompt: next, effect } = press(prompt, key, seen)
-      setPrompt(next)
+      const { prompt: next, effect } = press(prompt, key, seen, Date.now())
+      prompt = next
       if (effect?.kind === 'leave') controls?.leave()
       else if (effect) void send(effect)
     }
@@ -124,8 +115,7 @@ export function liveRenderer(
     see(run, unreachableSinceMs) {
       seen = run && { ...forPerson(run, controls?.person), progress: rates(run.progress, Date.now()) }
       silentSinceMs = unreachableSinceMs
-      const now = seen === undefined ? prompt : withRun(prompt, seen)
-      if (now !== prompt) setPrompt(now)
+      if (seen !== undefined) prompt = withRun(prompt, seen, Date.now())
       draw()
     },
     async catchUp({ status }) {
@@ -158,6 +148,3 @@ function windowOf(lines: readonly string[], top: number, rows: number, colour: b
   const where = `── lines ${top + 1} to ${top + shown.length} of ${lines.length}: scroll with ↑ ↓ or space ──`
   return [...shown, styled(where, 'yellow', colour)]
 }
-
-/** How long the response to a decision is shown. An error stays until the next keypress. */
-const ANSWER_SHOWN_MS = 10_000

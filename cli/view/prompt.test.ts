@@ -5,11 +5,11 @@ import type { RunView, Waiting } from '../../workflows/contract/ports.ts'
 import {
   type PromptEffect,
   idle,
-  type Key,
   keysIn,
   offeredKeys,
   press,
   type Prompt,
+  withResponse,
   withRun,
 } from './prompt.ts'
 import { promptLines } from './view-prompt.ts'
@@ -53,133 +53,122 @@ function run(decisions: Offered = failed, view: Partial<RunView> = { waiting }):
   }
 }
 
-/** Presses the keys in order and returns the final prompt and the effects that they triggered. */
-function pressed(keys: readonly Key[], on: RunSnapshot = run()) {
+const approval = { message: 'Lose it?', markdown: '' }
+const asking = (more: Partial<Waiting> = {}, offers: Waiting['offers'] = ['approve', 'reject']) =>
+  run({ offers: [...offers, 'pause'], withheld: {} }, { waiting: { ...waiting, approval, offers, ...more } })
+
+/** Types on a prompt whose question appeared at the time 0, and returns the final prompt and the effects. */
+function typed(input: string, on: RunSnapshot = run(), nowMs = 1000, start = withRun(idle, on, 0)) {
   const effects: PromptEffect[] = []
-  const prompt = keys.reduce<Prompt>((now, key) => {
-    const turn = press(now, key, on)
+  const prompt = keysIn(input).reduce<Prompt>((now, key) => {
+    const turn = press(now, key, on, nowMs)
     if (turn.effect) effects.push(turn.effect)
     return turn.prompt
-  }, idle)
+  }, start)
   return { prompt, effects }
 }
 
-const options = { columns: 60, colour: false }
-const seen = (keys: readonly Key[], on?: RunSnapshot) =>
-  promptLines(pressed(keys, on).prompt, on ?? run(), options)
+const options = { columns: 80, colour: false, now: 1000 }
+const seen = (input: string, on = run()) => promptLines(typed(input, on).prompt, on, options).slice(1)
 const bound = { step: 'stop', ask: 3, hash: 'abc' }
-const text = (words: string): readonly Key[] => Array.from(words)
 
-describe('decisions at the keys', () => {
-  const rows: readonly (readonly [string, readonly Key[], readonly object[]])[] = [
-    [
-      'a retry takes a word and goes at once',
-      ['r', ...text('disk'), 'enter'],
-      [{ decision: 'retry', comment: 'disk', bound }],
-    ],
-    ['or none', ['R', 'enter'], [{ decision: 'retry', comment: '', bound }]],
-    [
-      'what is typed may be corrected',
-      ['r', ...text('ab'), 'backspace', 'backspace', 'backspace', ...text('c'), 'ctrl-u', 'd', 'enter'],
-      [{ decision: 'retry', comment: 'd', bound }],
-    ],
-    [
-      'while typing, letters are letters',
-      ['r', ...text('abort q'), 'enter'],
-      [{ decision: 'retry', comment: 'abort q', bound }],
-    ],
-    ['going back decides nothing', ['r', ...text('no'), 'escape'], []],
-    [
-      'a rollback is confirmed',
-      ['b', ...text('why'), 'enter', 'y'],
-      [{ decision: 'rollback', comment: 'why', bound }],
-    ],
-    ['and not by Enter', ['b', 'enter', 'enter'], []],
-    ['nor by anything else', ['b', 'enter', 'x', 'b', 'n'], []],
-    ['an abort is confirmed', ['a', 'enter', 'Y'], [{ decision: 'abort', comment: '', bound }]],
-    ['what is not offered does nothing', ['s', 'y', 'n', 'x'], []],
-    ['a pause is of the run, not of a step', ['p', 'enter'], [{ decision: 'pause', comment: '', bound: {} }]],
-    ['one is sent at a time', ['r', 'enter', 'r', 'enter'], [{ decision: 'retry', comment: '', bound }]],
-  ]
-  test.each(rows)('%s', (_why, keys, expected) => {
-    const decided = pressed(keys).effects.map((effect) =>
-      effect.kind === 'decide'
-        ? { decision: effect.choice.decision, comment: effect.comment, bound: effect.choice.bound }
-        : effect,
-    )
-    expect(decided).toEqual(expected)
-  })
-
-  test.each([[['q']], [['ctrl-c']], [['r', 'ctrl-c']], [['b', 'enter', 'ctrl-c']]])('%j leaves', (keys) => {
-    expect(pressed(keys).effects).toEqual([{ kind: 'leave' }])
-  })
-
-  test('one key pauses and goes on, whichever is offered', () => {
-    const paused = run({ offers: ['resume'], withheld: { pause: 'the run is already paused' } }, {})
-    expect(offeredKeys(paused)).toEqual([['p', 'resume']])
-    expect(pressed(['p'], paused).effects).toMatchObject([{ choice: { decision: 'resume' } }])
-  })
-
-  test('a closed run offers nothing, nor one without a worker', () => {
-    expect(offeredKeys({ ...run(), open: false })).toEqual([])
-    const { status: _none, ...silent } = run()
-    expect(offeredKeys(silent)).toEqual([])
-    expect(pressed(['r'], silent).prompt).toMatchObject({
-      said: { text: expect.stringContaining('No worker') },
-    })
-  })
+test.each<[string, RunSnapshot, string | undefined, object?]>([
+  ['y\r', asking(), 'approve'],
+  ['YES disk replaced\r', asking(), 'approve', { comment: 'disk replaced' }],
+  ['approve\r', asking(), 'approve'],
+  ['y\ry\r', asking(), 'approve'],
+  ['no\r', asking(), 'reject'],
+  ['y', asking(), undefined],
+  ['\r\r', asking(), undefined],
+  ['yy\r', asking(), undefined],
+  ['why not\r', asking(), undefined],
+  ['history\r', asking(), undefined],
+  ['y\u001b\r', asking(), undefined],
+  ['p\r', asking(), undefined],
+  ['r abort q\r', run(), 'retry', { comment: 'abort q' }],
+  ['x\u007fab\u0015b why\r', run(), 'rollback', { comment: 'why' }],
+  ['bash\r', run(), undefined],
+  ['s\ry\r', run(), undefined],
+  [
+    'c h1\r',
+    asking({ approval: { ...approval, manual: true, typed: 'h1' } }, ['confirm']),
+    'confirm',
+    { typed: 'h1' },
+  ],
+])('typing %j', (input, on, decision, more = {}) => {
+  const expected =
+    decision === undefined ? [] : [{ kind: 'decide', decision, argument: { ...bound, ...more } }]
+  expect(typed(input, on).effects).toEqual(expected)
 })
 
-describe('what was decided meanwhile', () => {
-  const typing = pressed(['r', 'x']).prompt
+test.each(['q', '\u0003', 'r x\u0003'])('%j leaves', (input) => {
+  expect(typed(input).effects).toEqual([{ kind: 'leave' }])
+})
+
+test.each(['pause', 'resume'] as const)(
+  'one letter means %s if that is offered, for the whole run',
+  (decision) => {
+    const on = run({ offers: [decision], withheld: {} }, {})
+    expect(typed('p\r', on).effects).toEqual([{ kind: 'decide', decision, argument: {} }])
+  },
+)
+
+test('a closed run offers nothing, nor one without a worker', () => {
+  expect(offeredKeys({ ...run(), open: false })).toEqual([])
+  const { status: _none, ...silent } = run()
+  expect(offeredKeys(silent)).toEqual([])
+  expect(typed('r\r', silent).prompt.said?.text).toContain('No worker')
+})
+
+describe('input from before the question', () => {
+  const next = asking({ ask: 4 })
   test.each([
-    ['the same is still asked', run(), 'typing'],
-    ['another asking of the same step', run(failed, { waiting: { ...waiting, ask: 4 } }), 'idle'],
-    [
-      'another step',
-      run(failed, { waiting: { ...waiting, failure: { ...waiting.failure, step: 'start' } } }),
-      'idle',
-    ],
-    ['it goes on', run({ offers: ['pause'], withheld: {} }, {}), 'idle'],
-    ['it is over', { ...run(), open: false }, 'idle'],
-  ])('%s', (_why, now, kind) => {
-    expect(withRun(typing, now).kind).toBe(kind)
+    ['for the previous question', asking()],
+    ['while the run was working', run({ offers: ['pause'], withheld: {} }, {})],
+  ])('a line begun %s is dropped', (_, before) => {
+    const prompt = withRun(typed('y', before).prompt, next, 2000)
+    expect(prompt.said?.text).toContain('was not sent')
+    expect(typed('\r', next, 9000, prompt).effects).toEqual([])
   })
 
-  test('the rest of a comment does not answer the next question', () => {
-    const next = run(failed, { waiting: { ...waiting, ask: 4 } })
-    const prompt = withRun(typing, next)
-    for (const key of ['r', 'b', 'q', 'enter', 'y']) expect(press(prompt, key, next)).toEqual({ prompt })
-    expect(press(press(prompt, 'escape', next).prompt, 'r', next).prompt.kind).toBe('typing')
+  test('keys count only once the keyboard has been quiet', () => {
+    const early = typed('read', next, 400)
+    const late = typed('y\r', next, 800, early.prompt)
+    expect([early.effects, late.effects]).toEqual([[], []])
+    expect(typed('y\r', next, 1400, late.prompt).effects).toHaveLength(1)
+  })
+
+  test('a line survives while the question stands', () => {
+    expect(withRun(typed('y', next).prompt, next, 2000).text).toBe('y')
   })
 })
 
 describe('what is shown', () => {
-  test('the keys that work', () => {
-    expect(seen([])).toEqual(['', 'r retry · b roll back · a abort · p pause · q detach (run', 'continues)'])
-  })
-  test('why one does not', () => {
-    expect(seen(['s']).slice(1, 2)).toEqual(['skip is not possible: the runbook does not allow it.'])
-  })
-  test('a question that names the step', () => {
-    expect(seen(['r', ...text('disk')])).toEqual([
-      '',
-      'Retry “etcd-2: stop etcd”: optional comment (Enter to send,',
-      'Esc to go back)',
-      '> disk▏',
+  test('that no answer has been given, and the answers', () => {
+    expect(seen('', asking())).toEqual([
+      'NOT ANSWERED YET. Type an answer, and press Enter.',
+      'y approve · n reject · q detach (run continues)',
+      '> ▏',
     ])
+    expect(seen('y', asking())[0]).toBe(
+      'NOT ANSWERED YET. Press Enter to approve. A comment can follow a space.',
+    )
   })
-  test('what a confirmation is for', () => {
-    expect(seen(['b', 'enter'])).toEqual([
-      '',
-      'Roll back “etcd-2: stop etcd”? The run will undo these',
-      'steps, in order: start etcd again; enable etcd. It will then',
-      'stop.',
-      'y yes · n no',
-    ])
+  test('that it has been given', () => {
+    const said = { text: 'Accepted.', bad: false, atMs: 1000 }
+    const prompt = withResponse(typed('y\r', asking()).prompt, said, 3)
+    expect(promptLines(prompt, asking(), options).join('\n')).not.toContain('NOT ANSWERED')
   })
-  test('the end of a long text', () => {
-    expect(seen(['r', ...text('x'.repeat(80)), 'y']).at(-1)).toBe(`> …${'x'.repeat(54)}y▏`)
+  test('why a decision is not possible', () => {
+    expect(seen('s\r')[0]).toBe('skip is not possible: the runbook does not allow it. Nothing was sent.')
+  })
+  test('what a rollback will undo', () => {
+    expect(seen('b').join(' ')).toContain(
+      'Press Enter to roll back (undo, in this order: start etcd again; enable etcd)',
+    )
+  })
+  test('the end of a long line', () => {
+    expect(seen(`r ${'x'.repeat(90)}y`).at(-1)).toBe(`> …${'x'.repeat(74)}y▏`)
   })
 })
 
@@ -193,20 +182,4 @@ test.each([
   ['\u007f\u0015\u0001', ['backspace', 'ctrl-u']],
 ])('the terminal’s %j is %j', (chunk, keys) => {
   expect(keysIn(chunk)).toEqual(keys)
-})
-
-test('what was done by hand is confirmed by typing what it is about', () => {
-  const approval = { message: 'Swap it.', markdown: '', manual: true, typed: 'h1' } as const
-  const byHand = run(
-    { offers: ['confirm', 'reject'], withheld: {} },
-    { waiting: { ...waiting, approval, offers: ['confirm', 'reject'] } },
-  )
-  expect(offeredKeys(byHand)).toEqual([
-    ['c', 'confirm'],
-    ['n', 'reject'],
-  ])
-  expect(seen(['c', 'h'], byHand).join(' ')).toMatch(/Confirm \(done\) “etcd-2: stop etcd”: type "h1" .*> h/)
-  expect(pressed(['c', 'h', '1', 'enter'], byHand).effects).toMatchObject([
-    { kind: 'decide', choice: { decision: 'confirm', types: 'h1', bound }, comment: 'h1' },
-  ])
 })

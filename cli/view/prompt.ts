@@ -1,38 +1,35 @@
 import { boundTo } from '../../client/decide.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import { mayDecide } from '../../dsl/policy/deciders.ts'
+import { questionView } from '../../views/run/question.ts'
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 
-/** The state of the prompt below a run. `press` computes the next state and the effect of a key. */
-export type Prompt =
-  /** `wasTyping` ignores the rest of an interrupted comment, whose letters would otherwise choose decisions. */
-  | { readonly kind: 'idle'; readonly said?: Said; readonly wasTyping?: true }
-  /** The user is typing an optional comment, or the text or value that the question requires. */
-  | { readonly kind: 'typing'; readonly choice: PromptChoice; readonly text: string }
-  /** The user is confirming a decision that is hard to undo. */
-  | { readonly kind: 'confirming'; readonly choice: PromptChoice; readonly text: string }
-  | { readonly kind: 'sending'; readonly choice: PromptChoice }
+/**
+ * The state of the prompt below a run. An answer is one line: a word or its letter, an optional comment, and Enter. Any
+ * other line sends nothing. `press` computes the next state and the effect of a key.
+ */
+export interface Prompt {
+  /** The number of the question on screen. */
+  readonly ask: number | undefined
+  /** The line so far. */
+  readonly text: string
+  /** Keys before this time were typed for something else, and are ignored. */
+  readonly readyMs: number
+  readonly sending?: UpdateName | undefined
+  /** Set once the run has accepted this user's answer to the question. */
+  readonly isAnswered?: boolean
+  readonly said?: Said | undefined
+}
 
 export interface Said {
   readonly text: string
   readonly bad: boolean
-}
-
-/** A decision, and the question that was on screen when the user chose the decision. */
-export interface PromptChoice {
-  readonly decision: UpdateName
-  readonly bound: Pick<UpdateArgument, 'step' | 'ask' | 'hash'>
-  /** The step named in the prompt. */
-  readonly about: string
-  /** The effect of the decision. If set, the user must confirm. */
-  readonly consequence?: string
-  /** The text that the user must type instead of a comment. */
-  readonly types?: string
+  readonly atMs: number
 }
 
 export type PromptEffect =
-  | { readonly kind: 'decide'; readonly choice: PromptChoice; readonly comment: string }
+  | { readonly kind: 'decide'; readonly decision: UpdateName; readonly argument: UpdateArgument }
   | { readonly kind: 'leave' }
 
 export interface PromptUpdate {
@@ -43,40 +40,29 @@ export interface PromptUpdate {
 /** A key from `keysIn`: a printable character, or a name such as `enter`. */
 export type Key = string
 
-export const idle: Prompt = { kind: 'idle' }
+export const idle: Prompt = { ask: undefined, text: '', readyMs: 0 }
 
-/** The decisions bound to each key. A run never offers two decisions with the same key at once. */
-const letters: Readonly<Record<string, readonly UpdateName[]>> = {
-  r: ['retry'],
-  s: ['skip'],
-  b: ['rollback'],
-  a: ['abort'],
-  y: ['approve'],
-  c: ['confirm'],
-  e: ['answer'],
-  n: ['reject'],
-  p: ['pause', 'resume'],
-}
+/** The words for each decision. The first is its letter. A run never offers two decisions with the same letter. */
+const words: readonly (readonly [UpdateName, string, ...string[]])[] = [
+  ['approve', 'y', 'yes'],
+  ['confirm', 'c', 'done'],
+  ['answer', 'e'],
+  ['reject', 'n', 'no'],
+  ['retry', 'r'],
+  ['skip', 's'],
+  ['rollback', 'b'],
+  ['abort', 'a'],
+  ['pause', 'p'],
+  ['resume', 'p'],
+]
 
-export const decisionWords: Readonly<Record<UpdateName, string>> = {
-  retry: 'retry',
-  skip: 'skip',
-  rollback: 'roll back',
-  abort: 'abort',
-  approve: 'approve (yes)',
-  confirm: 'confirm (done)',
-  answer: 'answer',
-  reject: 'reject (no)',
-  pause: 'pause',
-  resume: 'resume',
-}
-
-/** Returns the decisions that are currently available, with their keys. */
+/** Returns the decisions that the prompt takes, with their letters. At a question, these are its answers. */
 export function offeredKeys({ open, status }: RunSnapshot): readonly (readonly [string, UpdateName])[] {
-  const offers = open ? (status?.decisions?.offers ?? []) : []
-  return Object.entries(letters).flatMap(([letter, names]) =>
-    names.filter((name) => offers.includes(name)).map((name) => [letter, name] as const),
-  )
+  const { waiting } = status?.view ?? {}
+  const answers = waiting && ['resume', ...questionView(waiting).choices.map(({ kind }) => kind)]
+  const isOffered = (name: UpdateName) =>
+    open && status?.decisions?.offers.includes(name) && (answers?.includes(name) ?? true)
+  return words.filter(([name]) => isOffered(name)).map(([name, letter]) => [letter, name] as const)
 }
 
 export interface PromptUser {
@@ -103,35 +89,80 @@ export function forPerson(run: RunSnapshot, person: PromptUser | undefined): Run
   return { ...run, status: { ...status, decisions } }
 }
 
+/** The time for which the keyboard must be quiet after a question appears. Nobody reads a question faster. */
+export const quietMs = 500
+
+/** Drops the line if the question has changed, because it was typed for the previous one, or for none. */
+export function withRun(prompt: Prompt, { status }: RunSnapshot, nowMs: number): Prompt {
+  const ask = status?.view.waiting?.ask
+  if (status === undefined || ask === prompt.ask) return prompt
+  const said = prompt.text === '' ? prompt.said : dropped(nowMs)
+  return { ask, text: '', readyMs: nowMs + quietMs, sending: prompt.sending, said }
+}
+
+const dropped = (atMs: number): Said => ({
+  text: 'The question has changed, so what you typed was not sent.',
+  bad: true,
+  atMs,
+})
+
+/** Shows the response to a decision that was sent at the question `ask`. */
+export const withResponse = (prompt: Prompt, said: Said, ask: number | undefined): Prompt => ({
+  ...prompt,
+  sending: undefined,
+  said,
+  ...(!said.bad && ask !== undefined && ask === prompt.ask && { isAnswered: true }),
+})
+
 /** Returns the next prompt and the effect of a key. */
-export function press(prompt: Prompt, key: Key, run: RunSnapshot): PromptUpdate {
-  if (key === 'ctrl-c') return { prompt: idle, effect: { kind: 'leave' } }
-  switch (prompt.kind) {
-    case 'idle':
-      if (prompt.wasTyping) return { prompt: key === 'escape' ? idle : prompt }
-      return chosen(key, run)
-    case 'typing':
-      return typed(prompt, key)
-    case 'confirming':
-      return confirmed(prompt, key)
-    case 'sending':
-      return { prompt }
+export function press(prompt: Prompt, key: Key, run: RunSnapshot, nowMs: number): PromptUpdate {
+  const { text } = prompt
+  if (key === 'ctrl-c') return { prompt, effect: { kind: 'leave' } }
+  if (prompt.sending) return { prompt }
+  if (nowMs < prompt.readyMs) return { prompt: { ...prompt, readyMs: nowMs + quietMs } }
+  if (text === '' && key.toLowerCase() === 'q') return { prompt, effect: { kind: 'leave' } }
+  if (key === 'enter') return text === '' ? { prompt } : entered({ ...prompt, text: '' }, text, run, nowMs)
+  return { prompt: { ...prompt, said: undefined, text: edited(text, key) } }
+}
+
+/** Applies a key other than Enter to a line. */
+export function edited(text: string, key: Key): string {
+  if (key === 'escape' || key === 'ctrl-u') return ''
+  if (key === 'backspace') return Array.from(text).slice(0, -1).join('')
+  return text.length < longestLine ? `${text}${key}`.trimStart() : text
+}
+
+/** Runs reject longer comments. */
+const longestLine = 1000
+
+/** Splits a line into the decisions that its first word can mean, the offered one among them, and the rest. */
+export function readLine(text: string, run: RunSnapshot) {
+  const [, word = '', rest = ''] = /^(\S*)\s*(.*)$/s.exec(text.trim()) ?? []
+  const meant = words.filter((all) => all.includes(word.toLowerCase())).map(([name]) => name)
+  return { word, rest, meant, decision: offeredKeys(run).find(([, name]) => meant.includes(name))?.[1] }
+}
+
+function entered(prompt: Prompt, line: string, run: RunSnapshot, atMs: number): PromptUpdate {
+  const { word, rest, meant, decision } = readLine(line, run)
+  if (decision === undefined) {
+    const text = `${whyNotOffered(word, meant[0], run)} Nothing was sent.`
+    return { prompt: { ...prompt, said: { text, bad: true, atMs } } }
+  }
+  const isTyped = decision === 'confirm' && run.status?.view.waiting?.approval?.typed !== undefined
+  const field = decision === 'answer' ? 'value' : isTyped ? 'typed' : 'comment'
+  const bound = decision === 'pause' || decision === 'resume' ? {} : boundTo(run.status)
+  const argument = { ...bound, ...(rest !== '' && { [field]: rest }) }
+  return {
+    prompt: { ...prompt, said: undefined, sending: decision },
+    effect: { kind: 'decide', decision, argument },
   }
 }
 
-/** Cancels the prompt if the question has changed or another user has decided. */
-export function withRun(prompt: Prompt, run: RunSnapshot): Prompt {
-  if (prompt.kind !== 'typing' && prompt.kind !== 'confirming') return prompt
-  const { decision, bound } = prompt.choice
-  const same = boundNow(decision, run)
-  const offered = run.open && (run.status === undefined || offers(run, decision))
-  const stands = run.status === undefined || (same.step === bound.step && same.ask === bound.ask)
-  if (offered && stands) return prompt
-  return {
-    kind: 'idle',
-    wasTyping: true,
-    said: { text: 'The question has changed or closed, so nothing was sent. Press Esc.', bad: true },
-  }
+function whyNotOffered(word: string, name: UpdateName | undefined, { status }: RunSnapshot): string {
+  if (status === undefined)
+    return 'No worker is responding for this run, so it cannot accept decisions right now.'
+  const why = name && status.decisions?.withheld[name]
+  return why ? `${name} is not possible: ${why}.` : `"${word}" is not one of the answers.`
 }
 
 /** Splits terminal input into keys. Pasted text yields many keys. Arrow keys are ignored. */
@@ -150,93 +181,3 @@ const named: Readonly<Record<string, Key>> = {
   '\u007f': 'backspace',
   '\b': 'backspace',
 }
-
-function chosen(key: Key, run: RunSnapshot): PromptUpdate {
-  const letter = key.toLowerCase()
-  if (letter === 'q') return { prompt: idle, effect: { kind: 'leave' } }
-  const names = letters[letter] ?? []
-  const decision = names.find((name) => offers(run, name))
-  if (decision !== undefined) return begun(decision, run)
-  const [first] = names
-  return { prompt: first === undefined ? idle : { kind: 'idle', said: notOffered(first, run) } }
-}
-
-const offers = ({ status }: RunSnapshot, name: UpdateName): boolean =>
-  status?.decisions?.offers.includes(name) === true
-
-function notOffered(name: UpdateName, { status }: RunSnapshot): Said {
-  const why = status?.decisions?.withheld[name]
-  const text =
-    status === undefined
-      ? 'No worker is responding for this run, so it cannot accept decisions right now.'
-      : `${name} is not possible: ${why ?? 'the run does not currently offer it'}.`
-  return { text, bad: true }
-}
-
-/** Starts a decision. `resume` is sent immediately; for all others, the user can type a comment first. */
-function begun(decision: UpdateName, run: RunSnapshot): PromptUpdate {
-  const choice = choiceOf(decision, run)
-  if (decision === 'resume') return sent(choice, '')
-  return { prompt: { kind: 'typing', choice, text: '' } }
-}
-
-function choiceOf(decision: UpdateName, run: RunSnapshot): PromptChoice {
-  const { waiting } = run.status?.view ?? {}
-  const types = decision === 'confirm' ? waiting?.approval?.typed : undefined
-  const about = ofRun(decision) ? '' : `“${waiting?.failure.summary ?? ''}”`
-  const consequence = consequenceOf(decision, waiting?.takesBack ?? [])
-  return {
-    decision,
-    bound: boundNow(decision, run),
-    about,
-    ...(consequence !== undefined && { consequence }),
-    ...(types !== undefined && { types }),
-  }
-}
-
-function consequenceOf(decision: UpdateName, takesBack: readonly string[]): string | undefined {
-  if (decision === 'abort') return 'The run will stop and leave everything as it is.'
-  if (decision === 'approve') return 'The run will continue.'
-  if (decision !== 'rollback') return undefined
-  return takesBack.length === 0
-    ? 'There is nothing to undo. The run will stop.'
-    : `The run will undo these steps, in order: ${takesBack.join('; ')}. It will then stop.`
-}
-
-function boundNow(decision: UpdateName, { status }: RunSnapshot): PromptChoice['bound'] {
-  return ofRun(decision) ? {} : boundTo(status)
-}
-
-const ofRun = (decision: UpdateName): boolean => decision === 'pause' || decision === 'resume'
-
-function typed(prompt: Extract<Prompt, { kind: 'typing' }>, key: Key): PromptUpdate {
-  const { choice, text } = prompt
-  switch (key) {
-    case 'escape':
-      return { prompt: idle }
-    case 'enter':
-      if (choice.consequence === undefined) return sent(choice, text.trim())
-      return { prompt: { kind: 'confirming', choice, text: text.trim() } }
-    case 'backspace':
-      return { prompt: { ...prompt, text: Array.from(text).slice(0, -1).join('') } }
-    case 'ctrl-u':
-      return { prompt: { ...prompt, text: '' } }
-    default:
-      return { prompt: text.length < longestComment ? { ...prompt, text: text + key } : prompt }
-  }
-}
-
-function confirmed(prompt: Extract<Prompt, { kind: 'confirming' }>, key: Key): PromptUpdate {
-  if (key.toLowerCase() === 'y') return sent(prompt.choice, prompt.text)
-  if (key.toLowerCase() === 'n' || key === 'escape' || key === 'enter')
-    return { prompt: { kind: 'idle', said: { text: 'No decision was sent.', bad: false } } }
-  return { prompt }
-}
-
-const sent = (choice: PromptChoice, comment: string): PromptUpdate => ({
-  prompt: { kind: 'sending', choice },
-  effect: { kind: 'decide', choice, comment },
-})
-
-/** Runs reject longer comments. */
-const longestComment = 1000

@@ -1,6 +1,6 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
-import { linesOf, text, title } from '../../views/run/lines.ts'
+import { type Line, linesOf, text, title } from '../../views/run/lines.ts'
 import { type ChoiceView, emergencyFlags, questionView } from '../../views/run/question.ts'
 import type { Waiting } from '../../workflows/contract/ports.ts'
 import { shortId } from './short-id.ts'
@@ -15,7 +15,10 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
   const { lead, evidence, terms, how, choices, waitsFor, ...view } = questionView(waiting)
   // Show a failure message in full, because the advice comes at the end.
   const isWhole = options.details === true || approval === undefined
-  const said = approval || evidence.length === 0 ? lead : [...evidence, ...lead.slice(1)]
+  // An edit is approved by its difference, so none of that is left out.
+  const isEdit = (approval?.difference ?? approval?.edit) !== undefined && evidence.length > 0
+  const said = isEdit ? evidence : approval || evidence.length === 0 ? lead : [...evidence, ...lead.slice(1)]
+  const more = approval && !isEdit ? evidence : []
   const command = (kind: string) =>
     `quorate ${kind} ${shortId(run.id)}${ask === undefined ? '' : ` --ask ${ask}`}`
   const rows = [
@@ -31,23 +34,30 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
     ...(waiting.lentTo
       ? [[`quorate watch ${shortId(waiting.lentTo.run)}`, 'follow the remedy'] as const]
       : []),
-    ...(isWhole || evidence.length + terms.length === 0
-      ? []
-      : [[`quorate show ${shortId(run.id)}`, 'review the details first'] as const]),
   ]
-  const details = linesOf(approval && evidence.length > 0 && [text(), title('Details'), ...evidence], terms)
+  const details = linesOf(more.length > 0 && [text(), title('Details'), ...more], terms)
   const { columns, colour } = options
   const width = Math.max(...rows.map(([words]) => words.length), 0)
   return [
     '',
-    ...writeLines(linesOf(title(view.title), said, text(how)), options),
+    ...linesOf(title(view.title), said, text(how)).flatMap((line) =>
+      approval && line.tone === 'bad' ? marked(line, options) : writeLines([line], options),
+    ),
     `Waiting for ${waitsFor}${ask === undefined ? '' : ` (question ${ask})`} for ${elapsed(options.now - sinceMs)}:`,
     ...rows.flatMap(([words, effect]) =>
       hanging(effect, columns, `  ${styled(words.padEnd(width), 'bold', colour)}  `, width + 4),
     ),
-    ...(isWhole ? writeLines(details, options) : []),
+    ...(isWhole || details.length === 0
+      ? writeLines(details, options)
+      : [`Details: quorate show ${shortId(run.id)} --verbose`]),
   ]
 }
+
+/** Marks every row of a line about data loss, so that it stands out without colour too. */
+const marked = (line: Line, options: ViewOptions): readonly string[] =>
+  writeLines([{ ...line, kind: 'text' }], { ...options, columns: options.columns - 3 }).map(
+    (row) => `${styled('!!', 'red', options.colour)} ${row}`,
+  )
 
 function flagsOf({ kind }: ChoiceView, { approval }: Waiting): string {
   if (kind === 'confirm' && approval?.typed !== undefined) return `, with --type ${plainLine(approval.typed)}`

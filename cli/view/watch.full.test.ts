@@ -102,16 +102,12 @@ const drawnLast = (raw: string): string =>
 const here = process.platform === 'linux' ? describe : describe.skip
 
 here('on a terminal', () => {
-  test('decides at the keys: why not, a word for the record, a confirmation that names the step', async () => {
+  test('decides at the keys: why not, a word for the record, and what will be undone', async () => {
     const run = await waitingRun()
     const person = watch(`watch ${run.workflowId}`)
-    await person.on('r retry · b roll back · a abort · p pause · q detach', 's')
-    await person.on('skip is not possible: the runbook does not allow', 'b')
-    await person.on('Roll back “h1: do”: optional comment', 'disk is gone\r')
-    await person.on(
-      'Roll back “h1: do”? The run will undo these steps, in order: do more. It will then stop.',
-      'y',
-    )
+    await person.on('r retry · b roll back · a abort · q detach', 's\r')
+    await person.on('skip is not possible: the runbook does not allow', 'b disk is gone')
+    await person.on('Press Enter to roll back (undo, in this order: do more)', '\r')
     expect(await person.ended).toBe(1)
     expect(drawnLast(person.raw())).toMatch(/Rolled back by ann@desk \(disk is gone\)/)
     expect(person.raw()).toContain('\u001b[?25h')
@@ -127,9 +123,8 @@ here('on a terminal', () => {
     const run = await world.start('choosing')
     await untilWaiting(run)
     const person = watch(`watch ${run.workflowId}`)
-    await person.on(/one of "prune", "grow".*e answer/s, 'e')
-    await person.on('type the value', 'burn\r')
-    await person.on('"burn" is not a valid answer', 'egrow\r')
+    await person.on(/one of "prune", "grow".*e VALUE: answer/s, 'e burn\r')
+    await person.on('"burn" is not a valid answer', 'e grow\r')
     expect(await person.ended).toBe(0)
     expect((await statusOf(run)).view.steps[0]?.note).toBe('answered “grow” by ann@desk')
   })
@@ -142,7 +137,7 @@ here('on a terminal', () => {
     await untilWaiting(run)
     const person = watch(`watch ${run.workflowId}`, { columns: 80, rows: 24 })
     await person.on(/fact 1\..*lines 1 to \d+ of.*\nn reject/s, ' ')
-    await person.on(/fact 25\..*lines 11 to/s, 'y')
+    await person.on(/fact 25\..*lines 11 to/s, 'y\r')
     await person.on('approve is not possible: the policy does not allow it for ann@desk', 'q')
     await person.ended
     expect((await statusOf(run)).view.phase).toBe('waiting')
@@ -154,7 +149,7 @@ here('on a terminal', () => {
     const person = watch(`watch ${run.workflowId}`)
     await person.on('r retry', 'r')
     world.on('do', () => ({}))
-    await person.on('optional comment', '\r')
+    await person.on('Press Enter to retry', '\r')
     expect(await person.ended).toBe(0)
   })
 

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { listings } from '../program/listing.ts'
 import { durationRule, parseDuration } from '../util/duration.ts'
 import { onFailures } from '../program/program.ts'
 
@@ -47,6 +48,12 @@ export const runbookSchema = z.strictObject({
     .max(100)
     .describe(
       'The situation that calls for this runbook, such as "A member is dead". Used to group runbooks in lists.',
+    )
+    .optional(),
+  listed: z
+    .enum(listings)
+    .describe(
+      'Where lists show the runbook: `first`, among the `other` runbooks, or among those that a `diagnosis` recommends. A custom runbook is listed first by default.',
     )
     .optional(),
   description: z

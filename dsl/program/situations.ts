@@ -8,10 +8,11 @@ type Listed = Pick<Program, 'name' | 'situation' | 'actions' | 'effect'>
  */
 export function bySituation<Runbook extends Listed>(
   programs: readonly Runbook[],
+  otherwise = 'Other runbooks',
 ): readonly (readonly [situation: string, readonly Runbook[]])[] {
   const groups = new Map<string, Runbook[]>()
   for (const program of programs.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1))) {
-    const { situation = 'Other runbooks' } = program
+    const { situation = otherwise } = program
     groups.set(situation, [...(groups.get(situation) ?? []), program])
   }
   return [...groups]

@@ -69,16 +69,14 @@ test('from an endpoint to a restored key in five commands', async () => {
         ? await type(words)
         : String(execFileSync(join(world.lab.host('h1').layout.bin, 'etcdctl'), words)),
     )
-  expect([...results, await type(['approve', '--local'])]).toEqual([0, 0, 0, '1\n', 3, 0])
+  expect([...results, await type(['approve'])]).toEqual([0, 0, 0, '1\n', 3, 0])
   expect(await client.get('demo/greeting').string()).toBe('hello')
 
   const { header } = await client.delete().key('demo/greeting')
   await client.kv.compact({ revision: header.revision })
   const restore = commandsOf('tutorials/endpoint').at(-1)?.slice(1) ?? []
   // The backup has the first write, which is revision 2.
-  expect([await type([...restore, '--input', 'revision=2']), await type(['approve', '--local'])]).toEqual([
-    3, 0,
-  ])
+  expect([await type([...restore, '--input', 'revision=2']), await type(['approve'])]).toEqual([3, 0])
   expect(await client.get('demo/greeting').string()).toBe('hello')
   client.close()
 })

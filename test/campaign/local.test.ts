@@ -174,6 +174,7 @@ test("the company's run keeps a local one out, but not once its Temporal server 
   expect(await local('plan', ...ask.slice(1), '--local')).toEqual(
     ends(5, /started\s+by\s+grace[^]*another\s+Quorate/),
   )
+  expect(await local(...ask)).toEqual(ends(4, /a\s+Quorate\s+worker\s+on[^]*add\s+--local/))
   expect(await local(...ask, '--local')).toEqual(ends(5, /by\s+grace[^]*expires\s+in\s+\d+\s+s/))
 
   await world.temporal.kill9()

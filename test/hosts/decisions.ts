@@ -70,10 +70,11 @@ export async function failureOf(run: { result(): Promise<unknown> }): Promise<Ap
 /** Returns the message of `failureOf`. */
 export const failureMessage = async (run: Started): Promise<string> => (await failureOf(run)).message
 
-export function decide(
+export async function decide(
   run: Started,
   decision: 'retry' | 'rollback' | 'skip' | 'abort',
   reason = '',
 ): Promise<unknown> {
-  return run.handle.executeUpdate(decision, { args: [{ by: 'ada', reason }] })
+  const { ask } = (await statusOf(run)).view.waiting ?? {}
+  return run.handle.executeUpdate(decision, { args: [{ by: 'ada', reason, ask }] })
 }

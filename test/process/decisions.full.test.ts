@@ -178,7 +178,10 @@ test('a run records all decisions about it, the refused ones too', async () => {
     expect(first.out).toBe(
       `Accepted: approve "leave it down"; 1 more approval is required. The question was: Leave ${member} down for an hour?\n`,
     )
-    await refused('grace@phone', ['approve', id], /grace has already approved this; 1 more user must approve/)
+    expect(await quorate('grace@phone', 'approve', id)).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/already answered: approve, by grace at .* It needs 1 more approval/),
+    })
     return { id, host }
   })
   expect(lost).toEqual([])

@@ -447,7 +447,7 @@ test('a request starts when a permitted person confirms it, and every answer nam
   await until('the question', async () => (await waitingOf(run)).ask === 2)
   expect(await statusOf(run)).toMatchObject({ by: 'ada', signer: 'ada' })
   await expect(answer(run, 'grace', 'approve', { ask: 1 })).rejects.toThrow(
-    'the run is now asking question 2',
+    'The run is now asking question 2',
   )
   for (const [by, signer] of [
     ['ada', 'ada'],

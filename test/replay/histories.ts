@@ -169,7 +169,7 @@ export const stories: readonly Story[] = [
       await untilWaiting(handle)
       await handle.executeUpdate('rollback')
       await untilStatus(handle, 'the rollback to be withdrawn', ({ view }) => view.waiting?.note !== undefined)
-      await handle.executeUpdate('rollback')
+      await handle.executeUpdate('rollback', { args: [{ ask: 2 }] })
       await untilStatus(handle, 'the undo step to wait', ({ view }) => view.waiting?.rollingBack === true)
       await handle.executeUpdate('skip')
       await handle.result().catch(() => undefined)
@@ -365,7 +365,7 @@ export const stories: readonly Story[] = [
       const handle = await world.start(name, { id: name, memo: { continueAfterEvents: 30 } })
       for (let asked = 1; asked <= 2; asked++) {
         await untilStatus(handle, 'a failure', ({ view }) => view.waiting?.ask === asked)
-        await handle.executeUpdate('retry', { args: [{ by: 'ada' }] })
+        await handle.executeUpdate('retry', { args: [{ by: 'ada', ask: asked }] })
       }
       await untilStatus(handle, 'the last failure', ({ view }) => view.waiting?.ask === 3)
       await handle.executeUpdate('rollback', { args: [{ by: 'ada' }] })
@@ -389,7 +389,7 @@ export const stories: readonly Story[] = [
       const handle = await world.start(name, { id: name })
       for (let asked = 1; asked <= 2; asked++) {
         await untilStatus(handle, 'a failure', ({ view }) => view.waiting?.ask === asked)
-        await handle.executeUpdate('retry', { args: [{ by: 'ada' }] })
+        await handle.executeUpdate('retry', { args: [{ by: 'ada', ask: asked }] })
       }
       await handle.result()
       return handle.workflowId

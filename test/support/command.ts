@@ -26,7 +26,7 @@ export async function quorate(
     live: false,
     colour: false,
     size: () => ({ columns: 100, rows: 24 }),
-    ...(typed && { keys: keyboard(typed) }),
+    ...(typed && { keys: keyboard(typed, said) }),
   }
   try {
     const { command, positionals, flags } = readCommandLine(argv, commands)
@@ -38,13 +38,14 @@ export async function quorate(
   }
 }
 
-/** Types the answers one after another, and Ctrl-C when there is none left. */
-function keyboard(typed: readonly string[]): Keys {
-  const left = [...typed]
+/** Types the answers one after another, each once its question is shown, and Ctrl-C when there is none left. */
+function keyboard(typed: readonly string[], said: readonly string[]): Keys {
+  const left = typed.map((answer) => `${answer}\r`)
   return {
     listen(receive) {
-      const timer = setImmediate(() => receive(left.shift() ?? '\u0003'))
-      return () => clearImmediate(timer)
+      const { length } = said
+      const timer = setInterval(() => said.length > length && receive(left.shift() ?? '\u0003'), 10)
+      return () => clearInterval(timer)
     },
   }
 }

@@ -14,7 +14,8 @@ export async function endOf(run: Started): Promise<string> {
     'the run to end',
     async () => {
       const waiting = end === undefined ? (await statusOf(run)).view.waiting : undefined
-      if (waiting?.approval) await run.handle.executeUpdate('approve', { args: [{ by: 'ada' }] })
+      if (waiting?.approval)
+        await run.handle.executeUpdate('approve', { args: [{ by: 'ada', ask: waiting.ask }] })
       else if (waiting) {
         await run.handle.executeUpdate('abort', { args: [{ by: 'ada' }] })
         end = `It waited: ${waiting.failure.message}`

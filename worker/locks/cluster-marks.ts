@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { attempt } from '../../activities/common/failure.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
@@ -50,7 +51,7 @@ export async function queryHostLeases(
   const answers = new Map<string, readonly Mark[]>()
   const isBlind = () => 2 * members.filter((host) => !answers.has(host)).length > members.length
   let onAnswer = (): void => undefined
-  const first = new Promise<void>((resolve) => (onAnswer = resolve))
+  const first = new Promise<void>((answered) => (onAnswer = answered))
   const all = Promise.all(
     (only ?? [...new Set([...members, ...cluster.spares])]).map(async (host) => {
       const subject = logins.length > 0 ? subjectOf(cluster, host) : sha256(cluster.name).slice(0, 12)
@@ -86,6 +87,10 @@ export const needsSight = (
 /** Identifies a cluster on a host. Cluster names can differ between inventories, and a host can serve several. */
 const subjectOf = (cluster: Cluster, host: string): string =>
   sha256(own(endpointsOf(cluster), host)?.dataDir ?? cluster.name).slice(0, 12)
+
+/** Identifies a permanent worker's mark. The workers of one installation share it, whatever their machines are called. */
+export const installationKey = (stateDirectory: string): string =>
+  sha256(resolve(stateDirectory)).slice(0, 16)
 
 /** True if a lease is valid. Uses the absolute age, so setting the clock back can at most double its lifetime. */
 export const isLive = ({ lost, ageMs }: Mark): boolean => !lost && Math.abs(ageMs) < leaseTtlMs

@@ -42,6 +42,8 @@ interface Kept {
 }
 
 const renewEveryMs = leaseTtlMs / 6
+/** A host that has been reinstalled gets the installation's mark again after this time. */
+const markEveryMs = 3_600_000
 const trustedMs = leaseTtlMs / 2
 const isTrusted = (ms: number | undefined): boolean =>
   ms !== undefined && Math.abs(Date.now() - ms) < trustedMs
@@ -50,10 +52,15 @@ export class LockLeases {
   readonly #environment: Pick<Environment, 'inventory' | 'hosts'>
   readonly #locks: OwnLocks
   readonly #kept = new Map<string, Kept>()
+  readonly #installation: string | undefined
+  /** By cluster and host: when this worker last wrote its installation's mark. */
+  readonly #markedMs = new Map<string, number>()
   #listedMs: number | undefined
   #timer: NodeJS.Timeout | undefined
 
-  constructor(environment: Pick<Environment, 'inventory' | 'hosts'>, locks: OwnLocks) {
+  /** `installation` is the `installationKey` of a permanent worker. */
+  constructor(environment: Pick<Environment, 'inventory' | 'hosts'>, locks: OwnLocks, installation?: string) {
+    this.#installation = installation
     this.#environment = environment
     this.#locks = locks
   }
@@ -179,7 +186,24 @@ export class LockLeases {
           }))
     kept.putMs = holder || takeoverOf(kept) ? undefined : beganMs
     if (goesPast && !holder) kept.expired = []
+    if (isNew && kept.putMs !== undefined) await this.#markInstallation(kept)
     return holder
+  }
+
+  /** Leaves a lasting mark on the hosts, so that a command without settings does not run locally by mistake. */
+  async #markInstallation({ cluster, memo: { run, runbook, by, sinceMs }, seen }: Kept): Promise<void> {
+    const key = this.#installation
+    const isDue = (host: string) => Date.now() - (this.#markedMs.get(idOf(cluster, host)) ?? 0) > markEveryMs
+    const hosts = seen?.answered.filter(isDue) ?? []
+    if (key === undefined || hosts.length === 0) return
+    const { marks } = await queryHostLeases(this.#environment, cluster, {
+      directory: 'installations',
+      mode: 'put',
+      key,
+      hosts,
+      run: { run, runbook, by, sinceMs, machine: hostname() },
+    })
+    for (const mark of marks) if (mark.key === key) this.#markedMs.set(idOf(cluster, mark.host), Date.now())
   }
 
   /**

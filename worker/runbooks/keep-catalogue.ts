@@ -2,7 +2,7 @@ import { setImmediate as pause } from 'node:timers/promises'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { catalogueId } from '../../views/pages/run-page.ts'
-import type { Program } from '../../dsl/program/program.ts'
+import { asListed, type ListedProgram } from '../../dsl/program/listing.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { cataloguePage } from '../../workflows/catalogue/catalogue-page.ts'
 import { isRunbook, readRunbooks, type RunbookOnDisk } from './runbooks.ts'
@@ -45,14 +45,14 @@ async function pageOf(
   sources: readonly RunbookOnDisk[],
   signal: AbortSignal,
 ): Promise<string> {
-  const programs: Program[] = []
+  const programs: ListedProgram[] = []
   const problems = typeof clusters === 'string' ? [clusters] : []
   for (const name of new Set(sources.filter(isRunbook).map((source) => source.name))) {
     // Compiling all runbooks at once would delay the heartbeats of running steps.
     await pause(undefined, { signal })
     try {
       const { program, warnings } = compiledOnce(name, sources, catalogue)
-      programs.push(program)
+      programs.push(asListed(program, sources.find((source) => source.name === name) ?? {}))
       problems.push(...warnings.slice(0, 1))
     } catch {
       const files = sources.filter((source) => source.name === name).map(({ file }) => file)

@@ -10,6 +10,9 @@ import { similarTo, suggest } from '../../dsl/util/near.ts'
 import { printProblems, problemLine } from '../../dsl/yaml/print.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Program } from '../../dsl/program/program.ts'
+import { type Listing, listings } from '../../dsl/program/listing.ts'
+import { readYaml } from '../../dsl/yaml/read-yaml.ts'
+import { stringIn } from '../../dsl/yaml/yaml-node.ts'
 import { packageRoot } from '../../activities/common/package-root.ts'
 import { hasTopKey, topKeys } from '../../dsl/yaml/top-keys.ts'
 import { cached } from '../../dsl/util/cached.ts'
@@ -24,6 +27,7 @@ export interface RunbookOnDisk {
   readonly name: string
   /** Set for a file of the built-in library. */
   readonly builtIn?: true
+  readonly listed?: Listing
   readonly templates?: TemplateFiles
 }
 
@@ -78,11 +82,22 @@ export async function readRunbook(path: string): Promise<RunbookOnDisk> {
     text,
     name,
     ...(isInLibrary && { builtIn: true }),
+    ...listingIn(file, text),
     ...(templates && { templates }),
   }
   if (isSettingsFile(text)) settingsFiles.add(source)
   cache.set(path, source)
   return source
+}
+
+/** Parses the file only if the value is not a plain word on the key's line. */
+function listingIn(file: string, text: string): Pick<RunbookOnDisk, 'listed'> {
+  const written = topKeys(text).get('listed')
+  const isPlain = written === undefined || /^\w+$/.test(written)
+  const yaml = isPlain ? undefined : readYaml(file, text)
+  const word = yaml?.ok ? stringIn(yaml.value.root, 'listed') : written
+  const listed = listings.find((one) => one === word)
+  return listed ? { listed } : {}
 }
 
 /** Reads and compiles all runbooks in the directories. They can call each other. */
@@ -163,7 +178,7 @@ function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
   const own = similarTo(name, names)
     ? ''
     : ' To use custom runbooks, set QUORATE_RUNBOOKS to their directory when you start the worker.'
-  return `Unknown runbook "${name}". ${hint} \`quorate runbooks\` and the quorate-START-HERE workflow list all runbooks.${own}`
+  return `Unknown runbook "${name}". ${hint} \`quorate runbooks --all\` and the quorate-START-HERE workflow list all runbooks.${own}`
 }
 
 /** Returns the YAML files in a directory, without tests. */

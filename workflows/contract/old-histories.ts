@@ -33,6 +33,8 @@ type Change =
   | 'workers-check-every-decision'
   // 0.4.0: a second data loss could be approved without the question's number.
   | 'a-second-loss-needs-its-number'
+  // 0.4.0: a repeated decision was refused, or answered the next question.
+  | 'repeated-decisions-report-the-first'
 
 /** False only while a history replays that passed this point before the change. Call it in a workflow. */
 export const hasChange = (change: Change): boolean => patched(change)

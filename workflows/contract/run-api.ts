@@ -154,7 +154,15 @@ export interface UpdateAnswer {
   readonly missing?: number
   /** Set for a plain `retry` if the runbook or one of its actions has been edited. */
   readonly isEdited?: true
+  /** Set if this person had already sent this decision. Nothing was changed. */
+  readonly first?: FirstDecision
 }
+
+/** The decision that came first. A refusal of a later one has it as its failure's `details[0]`. `at` is ISO 8601. */
+export type FirstDecision = { readonly at: string } & Pick<
+  DecisionEntry,
+  'decision' | 'by' | 'signer' | 'comment' | 'value' | 'step' | 'ask'
+>
 
 /** The decisions currently available, and why the others are not. */
 export interface Offered {

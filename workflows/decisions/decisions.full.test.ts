@@ -79,9 +79,11 @@ test('an approval by two people of a role, without the person who started the ru
     step: 'ok',
     ask: 1,
   })
-  expect(await refusalOf(decide(handle, 'approve', { by: 'Grace@home' }))).toMatch(
-    /grace has already approved this; 1 more user must approve/,
-  )
+  expect(await decide(handle, 'approve', { by: 'Grace@home' })).toMatchObject({
+    message: expect.stringMatching(/already answered: approve, by grace at .* It needs 1 more approval\.$/),
+    first: { decision: 'approve', by: 'grace', comment: 'fine', ask: 1 },
+    missing: 1,
+  })
   const { view } = await statusOf(handle)
   expect(view.waiting).toMatchObject({
     approval: { given: [{ by: 'grace', reason: 'fine' }] },

@@ -7,8 +7,8 @@ import type { DecisionEntry } from '../contract/evidence-entry.ts'
 import type { UpdateArgument } from '../contract/run-api.ts'
 
 /** Creates the failure for a refused update. The message is shown to users. */
-export const rejection = (message: string): ApplicationFailure =>
-  withoutStack(ApplicationFailure.nonRetryable(message, 'Rejected'))
+export const rejection = (message: string, ...details: readonly unknown[]): ApplicationFailure =>
+  withoutStack(ApplicationFailure.nonRetryable(message, 'Rejected', ...details))
 
 /** Removes the stack trace, which the Temporal UI would display but which is of no use to users. */
 export const withoutStack = <Failure extends Error>(failure: Failure): Failure =>

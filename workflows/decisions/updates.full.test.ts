@@ -299,7 +299,7 @@ test('two approvals are kept when the run continues as new, and counted once eac
   const handle = world.env.client.workflow.getHandle(started.workflowId)
   await untilWaiting(handle)
   await update(handle, 'approve', { by: 'ada', comment: 'go' })
-  expect(await rejectionOf(update(handle, 'approve', { by: 'ada' }))).toMatch(/ada has already approved this/)
+  expect(await update(handle, 'approve', { by: 'ada' })).toMatchObject({ first: { by: 'ada' }, missing: 1 })
   await update(handle, 'approve', { by: 'grace', door: 'chat:matrix' })
   await started.result()
   const calls = world.calls.filter(({ run }) => run.id === handle.workflowId)
@@ -361,7 +361,7 @@ describe('pause', () => {
   test('stops before the next step, and resume goes on', async () => {
     const handle = await waitingRun()
     await update(handle, 'pause', { by: 'ada' })
-    expect(await rejectionOf(update(handle, 'pause'))).toMatch(/already paused/)
+    expect(await rejectionOf(update(handle, 'pause', { by: 'eve' }))).toMatch(/already paused by /)
     await update(handle, 'skip')
     const { paused, view } = await untilStatus(
       handle,

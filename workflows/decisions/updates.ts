@@ -19,6 +19,7 @@ import { whyNotAllowed, othersOf } from './who-may.ts'
 import { checkDecisionWithWorker } from './worker-check.ts'
 import { canonicalName, type Person } from '../../dsl/policy/person.ts'
 import { leadText } from '../../views/run/question.ts'
+import { repeatedAnswer, repetitionOf } from '../../views/run/first-decision.ts'
 import { isAnAlert } from '../../dsl/alerts/alert.ts'
 import { backupRequester } from '../../dsl/policy/signed.ts'
 import { hasChange } from '../contract/old-histories.ts'
@@ -41,7 +42,7 @@ export interface Decidable extends RunSituation {
   cancelling(person: Person): void
   resume(): void
   note(content: NewEntry): void
-  readonly journal: Pick<Journal, 'decided' | 'refused' | 'next'>
+  readonly journal: Pick<Journal, 'decided' | 'refused' | 'next' | 'entries'>
 }
 
 interface UpdateHandler {
@@ -200,6 +201,21 @@ function handle(
       ...(edited.length > 0 && { isEdited: true }),
     }
   }
+  /** Reports the first decision, if this one comes second. */
+  const reportFirst = ({ ask, step }: UpdateArgument): UpdateAnswer | undefined => {
+    const value =
+      checked?.ok && (ask ?? waiting?.ask) === waiting?.ask ? valueFor(waiting, checked.value) : entry.value
+    const later = { decision: name, ...author, ...defined({ value, ask, step }) }
+    // Emergency access ends a question that its user has already approved in the ordinary way.
+    const isEscalation = sent.emergency && run.waiting && (ask ?? run.waiting.ask) === run.waiting.ask
+    const repetition = isEscalation ? undefined : repetitionOf(run.journal.entries, later, run.waiting)
+    if (!repetition || !hasChange('repeated-decisions-report-the-first')) return undefined
+    if (repetition.isSame) return repeatedAnswer(repetition)
+    run.note({ ...entry, outcome: 'refused', why: repetition.message })
+    throw rejection(repetition.message, repetition.first)
+  }
+  const repeated = signature.ok ? reportFirst(argument) : undefined
+  if (repeated) return repeated
   const why = signature.ok ? (whyRefused(run, { name, argument, author }) ?? wrongValue) : signature.why
   if (why !== undefined || !hasChange(policy ? 'workers-check-decisions' : 'workers-check-every-decision'))
     return conclude(defined({ why }))
@@ -229,7 +245,8 @@ function handle(
   const concludeIfOpen = (verdict: DecisionVerdict, reload?: Reload): UpdateAnswer => {
     const isPossible = verdict.why === undefined || verdict.needsOwner
     const stale = isPossible ? whyRefused(run, { name, argument: bound, author }) : undefined
-    return conclude(stale === undefined ? verdict : { why: stale }, reload)
+    if (stale === undefined) return conclude(verdict, reload)
+    return reportFirst(bound) ?? conclude({ why: stale }, reload)
   }
   return checkDecisionWithWorker(check, question?.approval).then((verdict) => {
     if (!argument.reload || verdict.why !== undefined || !run.loaded || !question)

@@ -11,7 +11,7 @@ import {
   untilStatus,
   untilWaiting,
 } from '../../test/replay/temporal-world.ts'
-import type { RunEvidence, RunMemo, RunResult } from '../contract/run-api.ts'
+import type { RunEvidence, RunStatus, RunMemo, RunResult } from '../contract/run-api.ts'
 import type { ActionRequest } from '../contract/ports.ts'
 
 let world: TemporalWorld
@@ -33,8 +33,10 @@ const refusing =
   }
 
 const memo: RunMemo = { by: 'bob', override: ['health'], reason: 'etcd-3 burnt down' }
-const send = (handle: WorkflowHandle, kind: string, comment = '') =>
-  handle.executeUpdate(kind, { args: [{ by: 'ada', comment }] })
+async function send(handle: WorkflowHandle, kind: string, comment = '') {
+  const { ask } = (await handle.query<RunStatus>('status')).view.waiting ?? {}
+  return handle.executeUpdate(kind, { args: [{ by: 'ada', comment, ask }] })
+}
 const overridesSent = (from: number) =>
   world.calls.slice(from).map(({ step, overrides }) => [step, overrides])
 

@@ -34,6 +34,8 @@ export interface Mark extends MarkedRun {
 
 export interface LeaseCall {
   readonly mode: 'look' | 'put' | 'remove'
+  /** `installations` holds one lasting mark for each permanent worker, in the format of a lease. Default: `marks`. */
+  readonly directory?: 'marks' | 'installations'
   /** An alphanumeric identifier for the cluster. */
   readonly subject: string
   readonly key: string
@@ -45,9 +47,9 @@ export interface LeaseCall {
 /** Updates a run's lock lease on a host (see `marks.sh`) and returns all leases. Throws the same errors as `exec`. */
 export async function callLeaseScript(
   host: RemoteHost,
-  { mode, subject, key, run, past = [] }: LeaseCall,
+  { mode, subject, key, run, past = [], directory = 'marks' }: LeaseCall,
 ): Promise<readonly Mark[]> {
-  const words = [`${host.workDir}/marks`, subject, mode, key, JSON.stringify(run ?? {}), ...past]
+  const words = [`${host.workDir}/${directory}`, subject, mode, key, JSON.stringify(run ?? {}), ...past]
   const exited = await host.exec({
     argv: ['sh', '-c', script, 'marks', ...words],
     privileged: true,

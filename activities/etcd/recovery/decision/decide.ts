@@ -262,7 +262,6 @@ function optionsText(
     ...copies.map((one) => `For ${describeCopy(one)}, run ${commandForCopy(confirming, one)}.`),
     off.length > request.acknowledgeUnreachable.length &&
       `With these commands, you confirm that etcd will stay stopped on ${off.join(', ')}.`,
-    survey.isWorkerTemporary && 'Add --local to the command.',
   )
 }
 
@@ -304,6 +303,6 @@ function whyNoSource({ survey, request, situation }: Question): string {
     ...problem,
     others.length > 0 &&
       `These copies are only restored if you name them. ${optionsText({ survey, request }, others)}`,
-    'If you have a snapshot elsewhere, pass it to etcd-recover as snapshotHost and snapshotPath. For a file on this machine, use --local --snapshot FILE.',
+    'If you have a snapshot elsewhere, pass it to etcd-recover as snapshotHost and snapshotPath. For a file on this machine, use --snapshot FILE.',
   )
 }

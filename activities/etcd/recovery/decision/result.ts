@@ -150,7 +150,6 @@ function leftToDo({ request, survey, progress }: Revised, leftOut: string): stri
       saved.length > 0 && `Look for writes worth keeping in the replaced data: ${saved.join(', ')}`,
       survey.hosts.some(({ data }) => data === 'there') &&
         `Once you no longer need the old data: ${run('etcd-clean-up')}`,
-      survey.isWorkerTemporary && 'Without a running worker, add --local to each quorate command.',
     ),
   ]
 }
