@@ -1,7 +1,7 @@
 import { maxVarsLength, validName, validVariable } from '../../dsl/inventory/inventory-schema.ts'
 import { defined, type Json, type Values } from '../../dsl/util/json.ts'
 import { effectiveVariables, type FlatGroup, flatGroups } from './inheritance.ts'
-import type { AnsibleVariables, Listing } from './listing.ts'
+import type { AnsibleVariables, AnsibleListing } from './listing.ts'
 import { type ImportedLogin, importLogin } from './login.ts'
 import { type AddNote, type ImportNote, ImportNotes } from './notes.ts'
 import { differingFrom, majorityValues, shareValues, type SharingGroup } from './shared-values.ts'
@@ -33,7 +33,7 @@ interface ImportedHost {
 /** Leaves room in a file of 256 KiB for the group's variables. */
 const maxGroupLength = 220_000
 
-export function convertListing(listing: Listing, options: ImportOptions): ImportedInventory {
+export function convertListing(listing: AnsibleListing, options: ImportOptions): ImportedInventory {
   const notes = new ImportNotes()
   const flat = flatGroups(listing)
   const names = new Names(listing, notes)
@@ -86,11 +86,11 @@ const nonEmpty = (fields: Readonly<Record<string, Values | readonly Json[]>>): V
 
 /** Keeps the names of hosts and groups valid and distinct. */
 class Names {
-  readonly #hosts: Listing['hosts']
+  readonly #hosts: AnsibleListing['hosts']
   readonly #taken: Set<string>
   readonly #notes: ImportNotes
 
-  constructor({ hosts, groups }: Listing, notes: ImportNotes) {
+  constructor({ hosts, groups }: AnsibleListing, notes: ImportNotes) {
     this.#hosts = hosts
     this.#taken = new Set([...hosts.keys(), ...groups.keys()])
     this.#notes = notes

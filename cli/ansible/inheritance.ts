@@ -1,4 +1,4 @@
-import { type AnsibleVariables, type Listing, listingLimits, tooDeeplyNested } from './listing.ts'
+import { type AnsibleVariables, type AnsibleListing, listingLimits, tooDeeplyNested } from './listing.ts'
 
 /** Flattens nested groups, and gives each host the variables that Ansible would. */
 
@@ -13,7 +13,7 @@ export interface FlatGroup {
  * Returns the groups from the weakest to the strongest: by depth, priority and name. Source: `sort_groups` in
  * ansible-core 2.19, lib/ansible/inventory/helpers.py.
  */
-export function flatGroups(listing: Listing): readonly FlatGroup[] {
+export function flatGroups(listing: AnsibleListing): readonly FlatGroup[] {
   const depths = depthsOf(listing)
   const depth = ({ name }: FlatGroup) => depths.get(name) ?? 1
   const priority = ({ vars }: FlatGroup) => Number(vars['ansible_group_priority'] ?? 1)
@@ -23,7 +23,7 @@ export function flatGroups(listing: Listing): readonly FlatGroup[] {
 }
 
 /** Returns the length of the longest path from `all` to each group. */
-function depthsOf({ groups }: Listing): ReadonlyMap<string, number> {
+function depthsOf({ groups }: AnsibleListing): ReadonlyMap<string, number> {
   const depths = new Map<string, number>()
   let level = new Set(['all'])
   for (let depth = 0; level.size > 0; depth++) {
@@ -34,7 +34,7 @@ function depthsOf({ groups }: Listing): ReadonlyMap<string, number> {
   return depths
 }
 
-function hostsBelow({ groups, hosts }: Listing, top: string): readonly string[] {
+function hostsBelow({ groups, hosts }: AnsibleListing, top: string): readonly string[] {
   if (top === 'all') return [...hosts.keys()]
   const names = new Set([top])
   for (const name of names) for (const child of groups.get(name)?.children ?? []) names.add(child)
@@ -45,7 +45,7 @@ const byName = new Intl.Collator('en', { numeric: true }).compare
 
 /** Returns the variables of each host, with the hosts sorted by name. */
 export function effectiveVariables(
-  { hosts }: Listing,
+  { hosts }: AnsibleListing,
   groups: readonly FlatGroup[],
 ): ReadonlyMap<string, AnsibleVariables> {
   const inherited = new Map<string, AnsibleVariables>()

@@ -20,7 +20,7 @@ export interface ListedGroup {
   readonly vars: AnsibleVariables
 }
 
-export interface Listing {
+export interface AnsibleListing {
   readonly hosts: ReadonlyMap<string, AnsibleVariables>
   readonly groups: ReadonlyMap<string, ListedGroup>
 }
@@ -42,7 +42,7 @@ export const tooMuch = (what: string, advice = 'Import a part, with the --limit 
   new UsageError(`${what}. ${advice} Nothing was written.`)
 
 /** Throws `UsageError`. */
-export function readListing(text: string): Listing {
+export function readListing(text: string): AnsibleListing {
   if (text.trim() === '') throw notAListing('it is empty')
   if (/[\0\uFFFD]/.test(text)) throw notAListing('it is neither UTF-8 nor UTF-16 with a byte-order mark')
   const listing = text.trimStart().startsWith('{') ? fromJson(text) : fromYaml(text)
@@ -73,7 +73,7 @@ const jsonListing = z
   .object({ _meta: z.object({ hostvars: z.record(z.string(), variables) }), all: jsonGroup })
   .catchall(jsonGroup)
 
-function fromJson(text: string): Listing {
+function fromJson(text: string): AnsibleListing {
   const { _meta: meta, ...groups } = shaped(jsonListing, parsedJson(text))
   // A host without variables is listed only in its groups.
   const listed = Object.values(groups).flatMap(({ hosts }) => hosts.map((host) => [host, {}] as const))
@@ -119,7 +119,7 @@ const yamlGroup = z.strictObject({
   vars: variables.default({}),
 })
 
-function fromYaml(text: string): Listing {
+function fromYaml(text: string): AnsibleListing {
   const hosts = new Map<string, AnsibleVariables>()
   const groups = new Map<string, ListedGroup>()
   // A host or group that occurs several times has its content in one place, and `{}` in the others.

@@ -1,3 +1,4 @@
+import { NoSuchRun } from '../../client/errors.ts'
 import { defined } from '../../dsl/util/json.ts'
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
@@ -83,11 +84,14 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
     run: (invocation) =>
       withConnection(invocation, async (connection, stack) => {
         const { positionals, print, environment } = invocation
-        const { findRunToWatch } = await import('../../client/run.ts')
+        const { findRun, findRunToWatch } = await import('../../client/run.ts')
         const { wasShown } = await import('../shown-questions.ts')
         const { awaitStatus } = await import('../../client/watch-run.ts')
         const { boundTo, confirmDecision, decide, findRepetition } = await import('../../client/decide.ts')
-        const id = await findRunToWatch(connection, positionals[0])
+        // The first decision may have ended the run.
+        const id = await findRun(connection, positionals[0]).catch((error: unknown) =>
+          error instanceof NoSuchRun ? findRunToWatch(connection, positionals[0]) : Promise.reject(error),
+        )
         const status = await awaitStatus(connection, id)
         const held = heldNumber(invocation)
         const { ask: current, ...question } = boundTo(status)

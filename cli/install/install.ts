@@ -75,7 +75,7 @@ async function prepare({ flags, terminal: { err: say } }: Invocation) {
   if (foreign)
     throw new UsageError(`${root}/${foreign} is not from this command. Move it to another directory.`)
   const policy = existsSync(`${root}/policy.yaml`) ? await loadPolicy(`${root}/policy.yaml`) : undefined
-  if (earlier && policy) refuseRemoved(root, teamIn(flags), earlier, policy)
+  if (earlier && policy) refuseRemoved(root, teamIn(flags), earlier.team, policy)
   const given = readGivenFiles(flags)
   const services = servicesOf(answers)
   const programs = [

@@ -32,12 +32,12 @@ const lists = [
  * Throws `UsageError` if the command names someone who was removed from the policy. It may be an old command, so it
  * must not bring them back.
  */
-export function refuseRemoved(root: string, given: Team, earlier: InstallAnswers, policy: Policy): void {
+export function refuseRemoved(root: string, given: Team, earlier: Team, policy: Policy): void {
   for (const [key, [section, role]] of lists) {
     const present = policy[section]?.[role] ?? []
     const isRemoved = (name: string) =>
       !present.includes(name) || (key === 'operators' && !Object.hasOwn(policy.signers ?? {}, name))
-    const removed = given[key].find((name) => earlier.team[key].includes(name) && isRemoved(name))
+    const removed = given[key].find((name) => earlier[key].includes(name) && isRemoved(name))
     if (removed !== undefined)
       throw new UsageError(
         `${removed} was removed from ${root}/policy.yaml. Leave that name out. To add it again, first delete it from "${key}" in ${answersFile(root)}${key === 'operators' ? `, and delete ${root}/operators/${removed}` : ''}.`,

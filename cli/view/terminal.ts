@@ -156,7 +156,7 @@ export interface LineOptions {
 export interface ViewOptions extends LineOptions {
   /** The terminal height. Steps are omitted if the lines do not fit. By default, all steps are shown. */
   readonly rows?: number
-  /** Shows a question's evidence and approval terms. */
+  /** Shows a question's evidence. */
   readonly details?: boolean
   /** Shows all members on one line. By default, that depends on `rows`. */
   readonly brief?: boolean

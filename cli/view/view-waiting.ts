@@ -13,9 +13,7 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
   if (waiting === undefined || !run.open) return []
   const { ask, sinceMs, approval } = waiting
   const { lead, evidence, terms, how, choices, waitsFor, ...view } = questionView(waiting)
-  // Show a failure message in full, because the advice comes at the end.
-  const isWhole = options.details === true || approval === undefined
-  // An edit is approved by its difference, so none of that is left out.
+  // A failure's advice comes at its end, and an edit is approved by its difference, so both are shown in full.
   const isEdit = (approval?.difference ?? approval?.edit) !== undefined && evidence.length > 0
   const said = isEdit ? evidence : approval || evidence.length === 0 ? lead : [...evidence, ...lead.slice(1)]
   const more = approval && !isEdit ? evidence : []
@@ -35,21 +33,23 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
       ? [[`quorate watch ${shortId(waiting.lentTo.run)}`, 'follow the remedy'] as const]
       : []),
   ]
-  const details = linesOf(more.length > 0 && [text(), title('Details'), ...more], terms)
   const { columns, colour } = options
   const width = Math.max(...rows.map(([words]) => words.length), 0)
   return [
     '',
-    ...linesOf(title(view.title), said, text(how)).flatMap((line) =>
+    ...linesOf(title(view.title), said, text(how), approval && terms).flatMap((line) =>
       approval && line.tone === 'bad' ? marked(line, options) : writeLines([line], options),
     ),
     `Waiting for ${waitsFor}${ask === undefined ? '' : ` (question ${ask})`} for ${elapsed(options.now - sinceMs)}:`,
     ...rows.flatMap(([words, effect]) =>
       hanging(effect, columns, `  ${styled(words.padEnd(width), 'bold', colour)}  `, width + 4),
     ),
-    ...(isWhole || details.length === 0
-      ? writeLines(details, options)
-      : [`Details: quorate show ${shortId(run.id)} --verbose`]),
+    ...writeLines(linesOf(!approval && terms), options),
+    ...(more.length === 0
+      ? []
+      : options.details
+        ? writeLines([text(), title('Details'), ...more], options)
+        : [`Details: quorate show ${shortId(run.id)} --verbose`]),
   ]
 }
 

@@ -17,7 +17,12 @@ export const rules: Readonly<Record<string, ImportRule>> = {
   views: {
     directories: ['dsl'],
     packages: ['zod'],
-    typesOf: ['workflows/contract/ports.ts', 'workflows/contract/run-api.ts', 'workflows/contract/plan.ts'],
+    typesOf: [
+      'workflows/contract/ports.ts',
+      'workflows/contract/run-api.ts',
+      'workflows/contract/evidence-entry.ts',
+      'workflows/contract/plan.ts',
+    ],
   },
   workflows: {
     directories: ['dsl', 'views'],

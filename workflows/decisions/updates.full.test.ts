@@ -310,7 +310,7 @@ test('two approvals are kept when the run continues as new, and counted once eac
     entries.map((entry) =>
       entry.kind === 'decision' ? `${entry.by} ${entry.door} ${entry.outcome}` : entry.kind,
     ),
-  ).toEqual(['asked', 'ada temporal accepted', 'ada temporal refused', 'grace chat:matrix accepted'])
+  ).toEqual(['asked', 'ada temporal accepted', 'grace chat:matrix accepted'])
 })
 
 describe('accepted decisions', () => {
@@ -351,8 +351,11 @@ describe('accepted decisions', () => {
 
   test('at the same moment: the first one counts, and the other is refused', async () => {
     const handle = await waitingRun()
-    const both = await Promise.allSettled([update(handle, 'abort'), update(handle, 'abort')])
+    const both = await Promise.allSettled(['ada', 'bob'].map((by) => update(handle, 'abort', { by })))
     expect(both.map(({ status }) => status).toSorted()).toEqual(['fulfilled', 'rejected'])
+    expect(both.find(({ status }) => status === 'rejected')).toMatchObject({
+      reason: { cause: { details: [{ decision: 'abort', ask: 1 }] } },
+    })
     expect(await endOf(handle)).toMatchObject({ type: 'RunAborted' })
   })
 })
