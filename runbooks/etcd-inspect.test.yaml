@@ -16,6 +16,7 @@ given:
     backupVerdict: { summary: Yes. }
     findings: []
     history: { copies: [] }
+    overview: { problem: etcd-3 is down. }
 
 tests:
   - name: it reports what the survey found

@@ -44,3 +44,4 @@ outputs:
   findings: ${{ steps.survey.findings }}
   runbooks: ${{ steps.survey.runbooks }}
   next: ${{ steps.survey.next }}
+  overview: ${{ steps.survey.overview }}

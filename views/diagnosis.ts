@@ -1,5 +1,7 @@
 import { canonicalText } from '../dsl/util/canonical.ts'
 import { mapValues, recordOf, own } from '../dsl/util/json.ts'
+import { filled } from '../dsl/util/text.ts'
+import { overviewIn } from './overview.ts'
 import { declared, systems } from '../dsl/systems.ts'
 
 /** The result of inspecting a cluster once. */
@@ -12,6 +14,8 @@ export interface Diagnosis {
   readonly state: string
   /** What is wrong and what to do about it, most urgent first. */
   readonly advice: readonly string[]
+  /** Set if something is urgent, and the system has an overview: what is wrong and where the data is, then the rest. */
+  readonly overview?: { readonly opening: string; readonly lines: readonly string[] }
   /** The run recommended by the first piece of advice, unless a manual fix is needed first. */
   readonly cure?: RemedyRun
   readonly databases: readonly DatabaseUse[]
@@ -82,10 +86,27 @@ export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
       findings: [],
     }
   }
-  const { kind, text, runbook, host } = recordOf(next)
+  const { kind, text, runbook, host, command } = recordOf(next)
   const isHealthy = status['healthy'] === true && kind === 'none'
   const [first = '', ...later] = listOf(advice).map(String)
+  const overview = kind === 'none' ? undefined : overviewIn(recordOf(output))
+  const byHand = filled([
+    overview?.action,
+    overview?.more,
+    kind !== 'run' && command !== '' && `Command: ${String(command)}`,
+  ]).join(' ')
   return {
+    ...(overview && {
+      overview: {
+        opening: filled([overview.problem, overview.data, kind !== 'run' && byHand]).join(' '),
+        lines: filled([
+          overview.problem,
+          overview.data,
+          byHand,
+          ...later.filter((_, at) => !overview.folded.includes(at + 1)),
+        ]),
+      },
+    }),
     healthy: isHealthy,
     summary: String(summary),
     state: canonicalText(
@@ -120,11 +141,12 @@ const remedyInWords = ({ kind, text, command }: Readonly<Record<string, unknown>
   command: typeof command === 'string' && kind !== 'run' ? command : '',
 })
 
-/** Prepares outputs for display. A finding is reduced to its code, because its text is already in the advice. */
+/** Prepares outputs for display. The advice already has the text of the findings and of the overview. */
 export function withFindingCodes<Value>(
   outputs: Readonly<Record<string, Value>>,
 ): Readonly<Record<string, Value | string[]>> {
-  return mapValues(outputs, (value) => {
+  const { overview: _overview, ...rest } = outputs
+  return mapValues(outputs['findings'] && overviewIn(outputs) ? rest : outputs, (value) => {
     const all = listOf(value).map(recordOf)
     if (all.length === 0 || !all.every(({ code, evidence }) => code !== undefined && evidence !== undefined))
       return value

@@ -62,6 +62,27 @@ async function run(runbook: string, inputs = {}): Promise<number> {
   return asked
 }
 
+test('one member that started empty does not outrank the data that no backup or inspection has seen', async () => {
+  await write('h1', 'old/4', 'old/5')
+  await wipe(['h1', 'h2'])
+  const { address, peerPort, layout } = at.lab.host('h1')
+  appendFileSync(
+    join(layout.root, 'etc/etcd.env'),
+    `ETCD_INITIAL_CLUSTER=etcd-1=http://${address}:${peerPort}\n`,
+  )
+  await at.lab.startHost('h1')
+  await write('h1', 'new/1')
+  expect(await at.act('etcd.survey')).toMatchObject({
+    overview: {
+      problem: 'demo has lost writes: h1 started empty, and serves revision 2.',
+      data: 'h3 has your data.',
+    },
+    next: { runbook: 'etcd-recover' },
+  })
+  await run('etcd-recover')
+  expect(await keys()).toEqual(['old/1', 'old/2', 'old/3', 'old/4', 'old/5'])
+})
+
 test('the one member with the data wins over an empty majority', async () => {
   await startEmpty(['h2', 'h3'])
   const [first, ...others] = await urgent()

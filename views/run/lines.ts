@@ -50,13 +50,13 @@ export const lineText = ({ kind, spans }: Line): string =>
 /** The width of a phone screen. */
 const columns = 40
 
-/** Counts the rows that the text takes up on a phone screen. */
-export function rowsOf(written: string): number {
+/** Counts the rows that the text takes up, by default on a phone screen. */
+export function rowsOf(written: string, width = columns): number {
   let [rows, used] = [1, -1]
   for (const { length } of written.split(' ')) {
-    if (used >= 0 && used + 1 + length > columns) [rows, used] = [rows + 1, -1]
+    if (used >= 0 && used + 1 + length > width) [rows, used] = [rows + 1, -1]
     used += 1 + length
-    while (used > columns) [rows, used] = [rows + 1, used - columns]
+    while (used > width) [rows, used] = [rows + 1, used - width]
   }
   return rows
 }

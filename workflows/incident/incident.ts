@@ -126,7 +126,9 @@ export class Incident {
     const history = { done: this.#done, failed: this.#failed, hadFault: this.#hadFault }
     const finding = respondTo(seen, { target, alerts, ...history, followsAlerts: this.#followsAlerts })
     if (finding.kind === 'over') return finding
-    const cause = seen.healthy ? finding.lines.join(' ') : (seen.advice[0] ?? seen.summary)
+    const cause = seen.healthy
+      ? finding.lines.join(' ')
+      : (seen.overview?.opening ?? seen.advice[0] ?? seen.summary)
     const byHand = (...more: readonly string[]): Offer => ({
       key: canonicalText([seen.state, ...more]),
       lines: [...more, ...finding.lines],

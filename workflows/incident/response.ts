@@ -57,7 +57,7 @@ const isRoomy = ({ sizeBytes, quotaBytes }: DatabaseUse): boolean => sizeBytes <
 export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResponse {
   const { target, alerts, done, failed = [], hadFault = false, followsAlerts = false } = situation
   const { healthy, summary, databases } = seen
-  const state = healthy ? [summary] : [summary, ...seen.advice]
+  const state = healthy ? [summary] : (seen.overview?.lines ?? [summary, ...seen.advice])
   const over = (outcome: IncidentOutcome, first: string, ...more: readonly string[]) => ({
     kind: 'over' as const,
     outcome,

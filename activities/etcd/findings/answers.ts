@@ -1,4 +1,4 @@
-import { message } from './finding.ts'
+import { message, they } from './finding.ts'
 import { countOf } from '../../../dsl/util/text.ts'
 
 type Member = { readonly member: string }
@@ -8,6 +8,9 @@ type Url = OnHost & { readonly urls: string; readonly expected: string; readonly
 
 const otherUrl = (kind: string, { member, urls, owner, expected, host }: Url): string =>
   `${member} has the ${kind} URL ${urls}${owner ? ` of ${owner}` : ''}, but the inventory expects ${expected} on ${host}.`
+
+export const servingUnknown = (members: readonly string[]): string =>
+  `Could not determine whether ${they(members, 'is', 'are')} serving.`
 
 /** Findings based only on the members' responses. Gates, guards and plans also use these. */
 export const ofAnswers = {

@@ -64,6 +64,22 @@ export function remedyText({ runbook, inputs = {}, when }: RunProposal): string 
   return `${capitalized(lead + clauses[runbook])}.${notes.join('')}`
 }
 
+/** The clauses that say more than the command does. */
+const explaining: ReadonlySet<string> = new Set<RunProposal['runbook']>([
+  'etcd-remove-member',
+  'etcd-fence-returned',
+  'etcd-renew-certificates',
+  'etcd-resume-patroni',
+])
+
+const isProposed = (runbook: string): runbook is RunProposal['runbook'] => Object.hasOwn(clauses, runbook)
+
+/** Returns the text of a remedy without the sentence that only repeats its command. */
+export const beyondCommand = ({ kind, runbook, text }: FindingRemedy): string =>
+  kind === 'run' && isProposed(runbook) && !explaining.has(runbook)
+    ? text.replace(remedyText({ runbook }), '').replace(/ {2}/, ' ').trim()
+    : text
+
 /** Advises replacing members, with the command for the first one. */
 export function replaceFirst(cluster: string, members: readonly string[]): string {
   const command = commandText({

@@ -73,9 +73,7 @@ function testFaults(): void {
       world.environment,
     )
     expect(code).toBe(0)
-    expect(out).toMatch(/^ {2}members\n {4}member +host +state .*\n {4}etcd-1 +h1 /m)
-    expect(out).toMatch(/^ {2}problems +none$/m)
-    expect(out).toMatch(/^ {2}advice\n {4}demo is healthy\. No action is needed\.$/m)
+    expect(out).toMatch(/^ *demo is healthy: 3 members, .*\n *h1, h2, h3 serve the same data, /m)
   })
 
   test('advises to start a stopped etcd, and to replace the member of a dead host', async () => {

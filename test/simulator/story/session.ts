@@ -6,6 +6,7 @@ import { describeEnd } from '../../../workflows/interpreter/run-end.ts'
 import { nowMs, pass } from '../clock.ts'
 import { reach, sources } from '../coverage.ts'
 import { judgeInspection, judgeQuestion, judgeResult, type Survey } from '../judge/honesty.ts'
+import { judgeOpening } from '../judge/opening.ts'
 import { Judge } from '../judge/judge.ts'
 import type { Write } from '../judge/truth.ts'
 import { inspections, inventoryNow } from '../seams/worker.ts'
@@ -157,6 +158,7 @@ export class Session {
         : 'Inspection: nothing is urgent.',
     )
     judgeInspection(this.judge, survey)
+    judgeOpening(this.judge, survey)
     return survey
   }
 

@@ -83,6 +83,12 @@ export const committedTo = (log: WalSegment, commit = 0): WalSegment => ({
   end: { ...log.end, commit: Math.max(log.end.commit, Math.min(commit, log.end.index)) },
 })
 
+/** True if a log starts with the cluster's first entry, and its writes from an index on account for every revision. */
+export const hasAllRevisions = ({ entries }: WalSegment, revision: number, from: number): boolean =>
+  entries[0]?.index === 1 &&
+  entries.every((entry) => entry.index >= from || !isWrite(entry)) &&
+  entries.filter(isWrite).length >= revision - 1
+
 const mostKeys = 10
 
 /** Returns the names of the keys that were written last, newest first. */

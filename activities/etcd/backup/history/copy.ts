@@ -42,6 +42,10 @@ export const clusterHistory = z.strictObject({
     'The served data. Without a single quorum, the data with the highest revision. Its host is "" if there is none',
   ),
   timeline: text.describe('The timeline of that data'),
+  startedEmpty: z
+    .literal(true)
+    .exactOptional()
+    .describe('Present if writes are lost, and that data is known to have started empty'),
   copies: z
     .array(placedCopy)
     .describe('The members that are not healthy, and the newest backups and observations that were lost'),

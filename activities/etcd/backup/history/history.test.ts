@@ -211,3 +211,10 @@ test.each([
   const last = copyOf({ clusterId: 'a', revision }, { kind: 'member', at: new Date(1000).toISOString() })
   expect(lostObservation(last, served, sinceMs)).toHaveLength(count)
 })
+
+test('an observation with another cluster ID counts only while a member has that ID', () => {
+  const last = copyOf({ clusterId: 'old', revision: 90 }, { kind: 'member', at: '2026-01-01T00:00:00Z' })
+  const lostBeside = (clusterId: string) =>
+    lostObservation(last, { clusterId: 'new', revision: 2 }, 0, [{ clusterId }])
+  expect([lostBeside('old').length, lostBeside('new').length]).toEqual([1, 0])
+})

@@ -23,9 +23,18 @@ export async function readLastObservation(scope: ClusterScope): Promise<PlacedCo
   return undefined
 }
 
-/** Returns the observation if the cluster has gone back behind it within the timeline that began at `sinceMs`. */
-export function lostObservation(last: PlacedCopy | undefined, served: HistoryPoint, sinceMs: number) {
-  if (last?.clusterId !== served.clusterId || Date.parse(last.at) < sinceMs) return []
+/**
+ * Returns the observation if the cluster has gone back behind it within the timeline that began at `sinceMs`. One with
+ * another cluster ID only counts while one of `others` has that ID, because a cluster may be built anew on purpose.
+ */
+export function lostObservation(
+  last: PlacedCopy | undefined,
+  served: HistoryPoint,
+  sinceMs: number,
+  others: readonly HistoryPoint[] = [],
+) {
+  if (!last || Date.parse(last.at) < sinceMs) return []
+  if (![served, ...others].some(({ clusterId }) => clusterId === last.clusterId)) return []
   const place = positionInHistory(last, served)
   const copy: PlacedCopy = { ...last, kind: 'observation', host: '', path: '', keys: [], place, lost: true }
   return hasOwnWrites(copy) ? [copy] : []

@@ -56,12 +56,18 @@ export function isGivenUp(found: Backups, { clusterId }: HistoryPoint, data: Hos
 /**
  * Places a member's data. `lost` lists the backups that the cluster no longer continues. The writes of a member that
  * formed a cluster of its own were never this cluster's, so they do not count as lost. Nor does data whose log ends
- * in term 1: it has never had a leader.
+ * in term 1: it has never had a leader. `isFormer` if other evidence shows that the data was this cluster's.
  */
-export function placeMember(data: HostData, served: HistoryPoint, lost: readonly PlacedCopy[]): PlacedCopy {
+export function placeMember(
+  data: HostData,
+  served: HistoryPoint,
+  lost: readonly PlacedCopy[],
+  isFormer = false,
+): PlacedCopy {
   const { host, path, memberId, clusterId, log } = data
   const place = positionInHistory(data, served, lost.length > 0)
   const wasServed =
+    isFormer ||
     lost.some((backup) => backup.clusterId === clusterId) ||
     (clusterId === served.clusterId && log?.mayHaveWrites === true && !log.hasLeft)
   return copyOf(data, {

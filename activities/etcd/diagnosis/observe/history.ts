@@ -1,7 +1,13 @@
 import { messageOf } from '../../../../dsl/util/text.ts'
 import { attempt } from '../../../common/failure.ts'
 import type { Backups } from '../../backup/snapshots/store.ts'
-import { compareLogs, latestKeys, removesMember, committedTo } from '../../backup/history/compare-logs.ts'
+import {
+  compareLogs,
+  hasAllRevisions,
+  latestKeys,
+  removesMember,
+  committedTo,
+} from '../../backup/history/compare-logs.ts'
 import {
   type ClusterHistory,
   copyOf,
@@ -19,6 +25,7 @@ import {
   withLogEvidence,
   withRevision,
 } from '../../backup/history/member-data.ts'
+import { exceeds, type HistoryPoint } from '../../backup/history/place.ts'
 import { servingHost, servingHosts } from '../../backup/history/served.ts'
 import { type ClusterScope, type EtcdHost, etcdHost } from '../../access/host/etcd-host.ts'
 import { readWalSegment, type WalSegment } from '../../access/host/wal-end.ts'
@@ -138,6 +145,14 @@ async function readSuspects(serving: EtcdHost, { hosts, etcd }: Pick<Observation
   return suspects
 }
 
+/** True if the one cluster that is serving has fewer than half of the inventory's members. */
+const isMinority = ({ split, members, voters }: Observation['etcd']): boolean =>
+  !split && members.filter(({ id }) => id === '').length > voters
+
+/** Beside a minority that started empty, such data is the cluster's own, even if no backup or inspection saw it. */
+const isLargerCluster = ({ clusterId, revision, log }: HostData, served: HistoryPoint): boolean =>
+  clusterId !== served.clusterId && exceeds(revision ?? log?.writes, served.revision)
+
 async function whileServing(
   serving: EtcdHost,
   { hosts, etcd, at }: Observation,
@@ -153,19 +168,35 @@ async function whileServing(
   const { served, lost, ...backups } = await findLostBackups(serving, found, () => hash)
   unknown.push(...backups.unknown)
   const { id: timeline = '', fromMs = 0 } = lineageIn(found, served.clusterId).eras[0] ?? {}
-  const records = [...lost.slice(0, mostBackups), ...lostObservation(last, served, fromMs)]
+  const records = [
+    ...lost.slice(0, mostBackups),
+    ...lostObservation(last, served, fromMs, etcd.split ? [] : suspects),
+  ]
+  const own = hosts.find(({ host }) => host === serving.name)
+  const larger = isMinority(etcd) ? suspects.filter((data) => isLargerCluster(data, served)) : []
+  const mayBeLost =
+    records.length + larger.length > 0 || suspects.some((data) => placeMember(data, served, []).lost)
+  const log = own && (etcd.split || mayBeLost) ? await readLog(serving, own) : undefined
+  const isNew = log !== undefined && hasAllRevisions(log, served.revision, 0)
   const members = suspects.map((data): PlacedCopy => {
-    const copy = placeMember(data, served, records)
+    const copy = placeMember(data, served, records, isNew && larger.includes(data))
     const isExplained = isGivenUp(found, served, data) || (etcd.split && records.length === 0)
     return isExplained ? { ...copy, lost: false } : copy
   })
   const copies = [...members, ...records]
-  const own = hosts.find(({ host }) => host === serving.name)
-  const log = own && (etcd.split || copies.some((one) => one.lost)) ? await readLog(serving, own) : undefined
   const partsAt = suspects.find((one) => one.log?.mayHaveWrites)?.log?.partsAt ?? 0
   const keys = latestKeys(log?.entries.filter(({ index }) => index >= partsAt) ?? [])
   const where = { host: serving.name, path: own?.path ?? serving.layout.dataDir }
-  return { timeline, copies, served: copyOf(served, { ...where, kind: 'member', at, keys, place: 'same' }) }
+  // An old image of the cluster can have its whole log too, but shares its ID and its first writes with the lost data.
+  const isApart = partsAt > 0 || copies.every((one) => !one.lost || one.clusterId !== served.clusterId)
+  const startedEmpty =
+    log && copies.some((one) => one.lost) && isApart && hasAllRevisions(log, served.revision, partsAt)
+  return {
+    timeline,
+    copies,
+    ...(startedEmpty && { startedEmpty }),
+    served: copyOf(served, { ...where, kind: 'member', at, keys, place: 'same' }),
+  }
 }
 
 /** Compares everything with the most advanced data of the cluster that most members belong to. */

@@ -1,3 +1,4 @@
+import { servingUnknown } from '../../findings/answers.ts'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '../../../../dsl/inventory/inventory.ts'
@@ -23,7 +24,7 @@ export async function queryMembers(scope: ClusterScope, hash: boolean): Promise<
     const etcd = assess({ ...answers, observedAt: at })
     const unknown = etcd.members
       .filter(({ serves, reason }) => serves === 'unknown' && reason !== 'member-behind-balancer')
-      .map(({ name }) => `Could not determine whether ${name} is serving.`)
+      .map(({ name }) => servingUnknown([name]))
     const slow = answers.seats.flatMap(({ member, retried, answerMs }) =>
       retried && answerMs ? { member, answerMs } : [],
     )

@@ -13,6 +13,7 @@ import { noSamples, samples } from '../observe/recent-samples.ts'
 import { describedAs } from '../locate/described-as.ts'
 import { diagnose } from '../rules/diagnose.ts'
 import { planRemedies } from '../../../engine/action/check-remedies.ts'
+import { overview, overviewOf } from './overview.ts'
 import { sshLine } from './ssh-line.ts'
 import { hostLines, memberTableLines, networkLines, clusterSummary } from './tables.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
@@ -37,6 +38,7 @@ const text = z.string()
 export const surveyed = z.strictObject({
   summary: text.describe('One-line summary of the cluster'),
   warnings: z.array(text).describe('Risks found in the inventory, such as backups stored only on members'),
+  overview: overview.describe('The first lines of the diagnosis, for people'),
   ...adviceFields,
   backupVerdict: backupVerdict.describe('Whether the cluster could be recovered from its backups'),
   workHost: z.string().describe('The work host of a managed cluster; "" for other clusters'),
@@ -101,6 +103,10 @@ export const survey = defineAction({
     const found = diagnose(seen, (host, script) => sshLine(context.inventory, host, script))
     const findings = plan ? await planRemedies(found, name, context) : found
     const closed = seen.running.flatMap((each) => each.closed || [])
+    const verdict = judgeBackups(assessed.holdings, {
+      ...assessed.circumstances,
+      obstacles: recoveryObstacles(findings),
+    })
     return {
       ...adviceOf(
         cluster.managed?.loadBalanced
@@ -109,10 +115,8 @@ export const survey = defineAction({
         findings,
       ),
       summary: clusterSummary(seen),
-      backupVerdict: judgeBackups(assessed.holdings, {
-        ...assessed.circumstances,
-        obstacles: recoveryObstacles(findings),
-      }),
+      overview: overviewOf(seen, findings, verdict),
+      backupVerdict: verdict,
       workHost: cluster.managed?.workHost ?? '',
       warnings: backupWarnings(cluster),
       findings: [...findings],

@@ -61,7 +61,8 @@ function membersSummary({ hosts, etcd, quorum, running, history, managed, recent
 }
 
 /** Formats the member table as lines of text. */
-export function memberTableLines({ etcd, databases, hosts, running }: Observation): string[] {
+export function memberTableLines({ etcd, databases, hosts, running, history }: Observation): string[] {
+  const holders = new Set(lostCopies(history).flatMap(({ kind, host }) => (kind === 'member' ? host : [])))
   return table(
     ['member', 'host', 'state', 'version', 'lag', 'database', 'unused', 'quota'],
     etcd.members.map((member) => {
@@ -72,7 +73,12 @@ export function memberTableLines({ etcd, databases, hosts, running }: Observatio
         member.host || member.peerHost || '?',
         etcd.split && member.reachable
           ? 'SPLIT'
-          : stateText({ ...member, healthy: member.healthy && !closedHosts(running).includes(member.host) }),
+          : holders.has(member.host)
+            ? `${member.reachable ? '' : `${stateText(member)}, `}HAS THE LOST WRITES`
+            : stateText({
+                ...member,
+                healthy: member.healthy && !closedHosts(running).includes(member.host),
+              }),
         member.version || '?',
         member.lag === unknownLag ? '?' : String(member.lag),
         ...(database
@@ -90,7 +96,7 @@ function databaseCells(database: Observation['databases'][number]): string[] {
 }
 
 function stateText({ isLeader, isLearner, healthy, reachable, serves, stray }: MemberView): string {
-  if (stray) return 'STRAY'
+  if (stray) return 'OTHER CLUSTER'
   if (!reachable) return serves === 'no' ? 'DOWN' : 'UNKNOWN'
   const role = isLeader ? 'leader' : isLearner ? 'learner' : 'follower'
   return healthy ? role : `${role}, ${serves === 'unknown' ? 'UNKNOWN' : 'UNHEALTHY'}`

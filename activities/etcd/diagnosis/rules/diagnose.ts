@@ -1,5 +1,13 @@
 import { judgeSetup } from './inventory.ts'
-import { explain, type RuleFinding, found, upkeep, type FindingContext } from '../../findings/explain.ts'
+import {
+  explain,
+  type RuleFinding,
+  found,
+  upkeep,
+  type FindingCode,
+  type FindingContext,
+} from '../../findings/explain.ts'
+import { lostCopies } from '../../backup/history/copy.ts'
 import { run } from '../../findings/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 import { withHazardsFirst } from './hazards.ts'
@@ -24,7 +32,7 @@ export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine'])
   const others = seen.etcd.split ? [judgeSplit(seen)] : rules(seen)
   const loss = seen.quorum.lost === 'no' ? judgeHistory(seen) : undefined
   // The other remedies assume that the served data is right, and could discard the copy that is.
-  const beside = others.filter(({ code }) => code !== 'member-host-unreachable')
+  const beside = others.filter((one) => one.code !== 'member-host-unreachable' && !blamesLostCopy(seen, one))
   const applying = loss ? [loss, ...beside.map((one) => ({ ...one, remedies: [] }))] : others
   const all = [...judgeOldQuorum(seen), ...withHazardsFirst(seen, applying)].map((one) =>
     explain(one, findingContextOf(seen, sshLine)),
@@ -42,6 +50,18 @@ export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine'])
     .map((one) => explain(upkeep(one), findingContextOf(seen)))
   return [...urgent, ...unexplained, ...all.filter(({ severity }) => severity === 'upkeep'), ...differences]
 }
+
+/** The messages of these findings call a member's data the wrong one, or tell the operator to get rid of it. */
+const blaming: ReadonlySet<FindingCode> = new Set([
+  'member-of-other-cluster',
+  'member-data-foreign',
+  'member-diverged',
+  'member-has-other-writes',
+] as const)
+
+const blamesLostCopy = ({ history }: Observation, { code, evidence }: RuleFinding): boolean =>
+  blaming.has(code) &&
+  lostCopies(history).some(({ kind, host }) => kind === 'member' && host === evidence['host'])
 
 function withQuorum(seen: Observation): readonly RuleFinding[] {
   // A port that is already wrong has its own finding.
