@@ -87,6 +87,8 @@ export async function findRecorded(store: Archive, text: string): Promise<RunRow
   const alike = beginning.length > 0 ? beginning : matching
   const [only] = alike
   if (only && alike.every(({ workflow }) => workflow === only.workflow) && total <= mostCompared) return only
+  const hidden = alike.length === 0 && (await findHidden(store, text))
+  if (hidden) return hidden
   if (alike.length === 0)
     throw new NotInAuditLog(
       `Run "${text}" not found in the audit log. Use \`quorate audit list\` to list all runs.`,
@@ -95,6 +97,29 @@ export async function findRecorded(store: Archive, text: string): Promise<RunRow
   throw new UsageError(
     `"${text}" matches several runs: ${some}${alike.length > 5 ? ', …' : ''}. Specify more of the ID.`,
   )
+}
+
+/** Finds a run that lists no longer have because it was tampered with. Its row is marked as damaged. */
+async function findHidden(store: Archive, text: string): Promise<RunRow | undefined> {
+  const { withAuditor } = await import('../audit/verify/auditor.ts')
+  return withAuditor(store, undefined, async (auditor) => {
+    const visible = (await auditor.hidden()).runs.filter(
+      (one) => one.run !== '' && auditor.maySee(one) && !(store.maySee && one.runbook === undefined),
+    )
+    const found =
+      visible.find(({ run, workflow }) => run === text || workflow === text) ??
+      visible.find(({ workflow }) => workflow.includes(text))
+    return (
+      found && {
+        run: found.run,
+        workflow: found.workflow,
+        beganMs: NaN,
+        events: 0,
+        sealed: 0,
+        isDamaged: true,
+      }
+    )
+  })
 }
 
 const mostCompared = 200

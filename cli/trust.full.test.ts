@@ -55,7 +55,7 @@ test('a log that was rewritten under a new key fails every command that reads it
     ])
   expect(await verdict([at('bundle')])).toEqual(unverified)
   const { out } = await audit(['list', '--json'])
-  const [listed] = JSON.parse(out.slice(0, out.indexOf('\nUNKNOWN'))).runs
+  const [listed] = JSON.parse(out.slice(out.indexOf('\n{'))).runs
   expect([listed.unknownKey, listed.changed]).toEqual([true, undefined])
   expect((await audit(['report', 'one'])).out).toContain('not verified: signed by an unknown key')
 })

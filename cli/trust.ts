@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path'
-import type { Archive } from '../audit/record/archive.ts'
 import { hasUnknownKey, type Verification } from '../audit/record/store.ts'
 import { readInstalledKeys } from '../audit/verify/installed-keys.ts'
+import { integrityOf, isTampered, tamperedText } from '../audit/verify/integrity.ts'
 import type { VerifyOptions } from '../audit/verify/verify.ts'
 import { type ExitCode, exitCodes, setting } from './command.ts'
 import { homeDirectory, persistentStateDirectory, stateDirectory } from './home.ts'
@@ -55,18 +55,14 @@ export interface CheckedRuns {
   readonly hasUnknownKey: boolean
 }
 
-export const checkedOf = (verification: Verification): CheckedRuns => ({
-  wrong: verification.wrong.map(({ message }) => message),
-  hasUnknownKey: hasUnknownKey(verification),
-})
-
-export async function checkRunWithTrust(
-  store: Archive,
-  run: string,
-  trust: AuditTrust,
-): Promise<CheckedRuns> {
-  const { verifyRun } = await import('../audit/verify/verify-one.ts')
-  return checkedOf(await verifyRun(store, run, trust))
+/** Describes the verification of one run. */
+export function checkedOf(workflow: string, verification: Verification): CheckedRuns {
+  const integrity = integrityOf(verification)
+  const findings = verification.wrong.map(({ message }) => message)
+  return {
+    wrong: isTampered(integrity) ? [[tamperedText(workflow, integrity), ...findings].join(' ')] : [],
+    hasUnknownKey: hasUnknownKey(verification),
+  }
 }
 
 /** Prints tampering and unknown keys, and returns the matching exit code. */

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { readers } from '../audit/plugins.ts'
 import type { Archive } from '../audit/record/archive.ts'
 import type { RecentRun } from '../audit/record/store.ts'
+import { readIntactEvents } from '../audit/verify/verify-one.ts'
 import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { membersIn } from '../dsl/inventory/member-status.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
@@ -117,7 +118,7 @@ const mostKnown = 10_000
 async function readResults(store: Archive, { run, workflow, ended }: RecentRun, diagnosis: string) {
   const results = known.get(run) ?? {}
   if (known.has(run)) return results
-  for (const { name, action = '', at, data } of await store.eventsNamed(run, [
+  for (const { name, action = '', at, data } of await readIntactEvents(store, run, [
     'action.begun',
     'action.done',
     'run.ended',

@@ -1,7 +1,8 @@
 import type { AuditEvent, EventName } from './event.ts'
+import type { StoredListing } from './listing.ts'
 import type { Notes } from './notes.ts'
 import type { Row } from './sql.ts'
-import type { Checkpoint, RunKind, Store, StoredCheckpoint, RecentRun } from './store.ts'
+import type { Checkpoint, RunKind, RunListing, Store, StoredCheckpoint, RecentRun } from './store.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
 
 /** A store that can also be sealed, verified and cleaned up. */
@@ -15,6 +16,11 @@ export interface Archive extends Store, RawRecord {
   runKinds(): Promise<readonly RunKind[]>
   /** Lists the newest `depth` runs of each runbook on each cluster, or on one, newest first. Plans are omitted. */
   recentRuns(depth: number, cluster?: string): Promise<readonly RecentRun[]>
+  /** Set if the user may see only some kinds of run. */
+  readonly maySee?: (kind: RunKind) => boolean
+  listings(): Promise<ReadonlyMap<string, StoredListing>>
+  /** Reads checkpoints, oldest first, optionally limited to those of `run` or those numbered above `after`. */
+  checkpointRows(run?: string, after?: number): AsyncIterable<Row>
   /** Absent if this store is itself a snapshot. */
   readonly snapshot?: (() => Promise<Archive>) | undefined
   /** Reads the events of a run that have one of these names, in order. */
@@ -44,6 +50,7 @@ export interface CheckpointContext {
   readonly prev: string
   /** The run's last event. Absent if the run has none. */
   readonly head?: { readonly seq: number; readonly hash: string; readonly workflow: string }
+  readonly listing: RunListing
   /** The run's checkpoints so far, oldest first. */
   readonly before: readonly Checkpoint[]
 }
@@ -60,6 +67,8 @@ export interface RawRecord {
   checkpointRows(): AsyncIterable<Row>
   /** The digests of the blobs that a run references, from the store's `uses` table. */
   uses?(run: string): Promise<readonly string[]>
+  /** The runs as the store's indexes have them. */
+  listings?(): Promise<ReadonlyMap<string, StoredListing>>
   /** All blobs, or those that the `uses` table lists for a run. */
   blobRows(run?: string): AsyncIterable<Row>
   /** A read-only view that ignores later writes. The caller must close it. */

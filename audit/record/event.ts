@@ -51,7 +51,7 @@ export interface EventData {
   readonly 'run.admitted': RunAdmitted
   readonly 'run.reloaded': RunReloaded
   readonly 'run.rechecked': Pick<RunReloaded, 'ask' | 'admission'> & { readonly changes: readonly string[] }
-  readonly 'run.refused': Pick<RunBegan, 'runbook' | 'inputs' | 'by' | 'reason'>
+  readonly 'run.refused': Pick<RunBegan, 'runbook' | 'inputs' | 'by' | 'signer' | 'reason'>
   readonly 'run.ended': RunEnded
   readonly 'run.cancelAsked': Evidence
   readonly 'run.planned': {

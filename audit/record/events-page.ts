@@ -99,6 +99,7 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
       runbook: 'the requested runbook',
       inputs: 'inputs as given',
       by: 'the user who started the run',
+      signer,
       reason: 'the reason given',
     },
   },

@@ -2,6 +2,7 @@ import type { Archive, CheckpointContext } from './archive.ts'
 import { chained, noHash } from './chain.ts'
 import { blobsOf, columnsOf } from './columns.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
+import { listingSteps } from './listing.ts'
 import { insertStatement, number, parseStored, statement, type Steps, textColumn } from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, StoreError } from './store.ts'
 
@@ -91,6 +92,7 @@ function* contextFor(run: string): Steps<CheckpointContext> {
     n: last === undefined ? 1 : number(last, 'n') + 1,
     prev: last === undefined ? noHash : textColumn(last, 'hash'),
     ...(head && { head }),
+    listing: yield* listingSteps(run),
     before: before.map((row) => parseStored<Checkpoint>('the audit log', textColumn(row, 'text'))),
   }
 }

@@ -3,10 +3,13 @@ import { orElse } from '../../dsl/util/attempt.ts'
 import type { Archive } from './archive.ts'
 import { appendSteps, checkpointSteps } from './sql-steps.ts'
 import { createGroup } from './group.ts'
+import { readListings } from './listing.ts'
 import { createNotes } from './notes.ts'
 import { runKinds, readRunsPage, recentRuns } from './runs.ts'
 import {
+  damagedEntry,
   type Database,
+  eventIn,
   insertStatement,
   parseStored,
   placeholders,
@@ -14,8 +17,14 @@ import {
   textColumn,
   type Value,
 } from './sql.ts'
-import { type Checkpoint, type StoredCheckpoint, type StoredEvent, StoreError } from './store.ts'
-import type { AuditEvent, NewEvent } from './event.ts'
+import {
+  type Checkpoint,
+  DamagedEntry,
+  type StoredCheckpoint,
+  type StoredEvent,
+  StoreError,
+} from './store.ts'
+import type { NewEvent } from './event.ts'
 import { sha256 } from './chain.ts'
 import { storeErrorCode } from './failure.ts'
 
@@ -32,7 +41,7 @@ export function createSqlStore(database: Database, isSnapshot = false): Archive 
   const eventRows = (run: string, after?: number): AsyncIterable<Row> =>
     rowsInOrder(database, { select: '* from events', key: 'seq', run, after, pageSize: 200 })
   const checkpointRows = (run?: string, after?: number): AsyncIterable<Row> =>
-    rowsInOrder(database, { select: '* from checkpoints', key: 'n', run, after, pageSize: 200 })
+    rowsInOrder(database, { select: '* from checkpoints', key: 'n', run, after, pageSize: 2000 })
 
   return {
     name: database.name,
@@ -56,11 +65,12 @@ export function createSqlStore(database: Database, isSnapshot = false): Archive 
       if (row === undefined) return undefined
       const content = blobContent(row)
       if (content === undefined || sha256(content) !== digest)
-        throw new StoreError(`The blob ${digest} in ${database.name} does not match its digest.`)
+        throw new DamagedEntry(`The blob ${digest} in ${database.name} does not match its digest.`)
       return content
     },
     runs: (query = {}) => readRunsPage(database, query),
     runKinds: () => runKinds(database),
+    listings: () => readListings(database),
     recentRuns: (depth, cluster) => recentRuns(database, depth, cluster),
     async *events(run, after) {
       for await (const row of eventRows(run, after)) yield storedEvent(database, row)
@@ -152,7 +162,9 @@ async function* rowsInOrder(database: Database, selection: Selection): AsyncGene
 
 function storedEvent({ name }: Database, row: Row): StoredEvent {
   const stored = textColumn(row, 'text')
-  return { event: parseStored<AuditEvent>(name, stored), text: stored, hash: textColumn(row, 'hash') }
+  const event = eventIn(stored)
+  if (event === undefined) throw damagedEntry(name)
+  return { event, text: stored, hash: textColumn(row, 'hash') }
 }
 
 function storedCheckpoint({ name }: Database, row: Row): StoredCheckpoint {

@@ -1,4 +1,7 @@
-import { StoreError } from './store.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
+import { isRecord } from '../../dsl/util/json.ts'
+import type { AuditEvent } from './event.ts'
+import { DamagedEntry } from './store.ts'
 
 /** SQL that both databases understand. `?` is the parameter placeholder. */
 
@@ -59,10 +62,21 @@ export function parseStored<Stored>(name: string, stored: string): Stored {
     const value: Stored = JSON.parse(stored)
     return value
   } catch (error) {
-    throw new StoreError(`An entry in ${name} is not valid JSON. Run \`quorate audit verify\`.`, {
-      cause: error,
-    })
+    throw damagedEntry(name, error)
   }
+}
+
+export const damagedEntry = (name: string, cause?: unknown): DamagedEntry =>
+  new DamagedEntry(`An entry in ${name} is not valid JSON. Run \`quorate audit verify\`.`, { cause })
+
+/** Parses a stored event. Returns undefined if the text does not have the outline of one. */
+export function eventIn(text: Value | undefined): AuditEvent | undefined {
+  const event: AuditEvent | null | undefined = orElse(() => JSON.parse(String(text)))
+  const isEvent =
+    event &&
+    [event.run, event.workflow, event.id, event.at, event.name].every((part) => typeof part === 'string') &&
+    isRecord(event.data)
+  return isEvent ? event : undefined
 }
 
 /** Reads a column that the schema declares as text. */

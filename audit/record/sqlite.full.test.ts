@@ -88,7 +88,7 @@ test('an entry that somebody changed is named, with the command that finds all o
   file.close()
   const advice = /An entry in the audit log in .* is not valid JSON. Run `quorate audit verify`/
   await expect(all(store.events('r1'))).rejects.toThrow(advice)
-  await expect(store.runs()).rejects.toThrow(advice)
+  expect((await store.runs()).runs).toMatchObject([{ run: 'r1', isDamaged: true }])
   await store.close()
 })
 

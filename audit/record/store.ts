@@ -31,6 +31,9 @@ export class StoreOutage extends StoreError {
   readonly isOutage = true
 }
 
+/** An entry is not what the store wrote. */
+export class DamagedEntry extends StoreError {}
+
 export interface StoredEvent {
   readonly event: AuditEvent
   /** The hashed text of the event: canonical JSON. */
@@ -44,7 +47,7 @@ export interface RunQuery {
   readonly run?: string | undefined
   readonly cluster?: string | undefined
   readonly runbook?: string | undefined
-  /** A user who requested the run or made a decision in it. */
+  /** A user who requested the run or made a decision in it, in any case. `ada` also matches `ada@laptop`. */
   readonly person?: string | undefined
   /** A `RunOutcome`, or `open` for runs that have not finished. */
   readonly outcome?: string | undefined
@@ -89,11 +92,15 @@ export interface RunRow {
   readonly began?: RunBegan
   /**
    * Set once a worker has admitted the run. If a user confirmed the request, this differs from the requester in
-   * `began`.
+   * `began`. A run that was refused has only this.
    */
   readonly requester?: Person
   /** Absent while the run is active or has not been collected. */
   readonly ended?: RunEnded
+  /** When a scheduled run's wait ended. */
+  readonly launchedMs?: number
+  /** Set if a field is absent because its entry cannot be read. */
+  readonly isDamaged?: true
   readonly events: number
   /** The number of events that the run's last seal covers. */
   readonly sealed: number
@@ -135,6 +142,21 @@ export interface Checkpoint {
   readonly reason?: string
   /** The user who requested the removal, hold or release. */
   readonly by?: string
+  /** Set in a seal, except by version 0.4.0 and earlier. */
+  readonly listing?: RunListing
+}
+
+/** The facts by which lists find a run. */
+export interface RunListing {
+  /** The hex sha256 of all the columns that lists filter by. */
+  readonly digest: string
+  /** The times of the first event and of `run.ended`. */
+  readonly began?: string
+  readonly ended?: string
+  readonly runbook?: string
+  readonly cluster?: string
+  /** The digest of the run's program. */
+  readonly program?: string
 }
 
 /** Returns the run's hold, unless it has been released. `checkpoints` are the run's checkpoints, oldest first. */
@@ -171,6 +193,8 @@ export interface VerificationFinding {
   readonly checkpoint?: number
   /** Set in the note on a run whose Temporal history has steps that the audit log lacks. */
   readonly incomplete?: true
+  /** Set in the note on events that no seal covers. `late` events follow a seal. */
+  readonly unsealed?: 'active' | 'finished' | 'late'
   /** A description of the problem, as a full sentence. */
   readonly message: string
 }

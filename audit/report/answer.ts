@@ -1,5 +1,5 @@
 import { assuranceOf } from '../../dsl/policy/person.ts'
-import { defined } from '../../dsl/util/json.ts'
+import { defined, recordOf } from '../../dsl/util/json.ts'
 import type { Availability } from '../../views/availability.ts'
 import { lossWording, lostWindow, type Recovery, wordingText } from '../../views/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
@@ -14,13 +14,14 @@ export interface RunFacts {
   readonly workflow: string
   readonly firstMs: number
   lastMs: number
+  launchedMs?: number
   began?: RunBegan | EventData['run.refused']
   /** The data of the last event with each name. */
   readonly latest: Partial<EventData>
 }
 
 export function answerOf(
-  { run, workflow, began, latest, firstMs, lastMs }: RunFacts,
+  { run, workflow, began, latest, firstMs, lastMs, launchedMs }: RunFacts,
   steps: readonly StepReport[],
   availability: Availability | undefined,
   { recovery, incomplete }: Pick<Report, 'recovery' | 'incomplete'>,
@@ -28,6 +29,11 @@ export function answerOf(
   const { 'run.admitted': admission, 'run.ended': ended } = latest
   // If a user confirmed the request, that user is the requester.
   const requester = admission && { by: admission.by, ...defined({ signer: admission.signer }) }
+  // Only workers that admit runs record their kind.
+  const isPlan = admission
+    ? admission.kind === 'plan'
+    : workflow.startsWith('plan-') && steps.every(({ effect = 'read' }) => effect === 'read')
+  const { summary } = recordOf(ended?.outputs)
   return {
     run,
     workflow,
@@ -36,9 +42,12 @@ export function answerOf(
     assurance: assuranceOf(requester ?? began ?? { by: '' }),
     admission,
     startedMs: ended?.startedMs ?? firstMs,
+    ...defined({ launchedMs }),
+    ...((isPlan || ended?.outcome === 'planned') && { isPlan: true }),
     endedMs: ended?.endedMs ?? lastMs,
     outcome: ended?.outcome ?? 'open',
     message: ended?.message ?? '',
+    summary: typeof summary === 'string' ? summary : '',
     outputs: ended?.outputs,
     lost: [
       ...(incomplete ? [unknownIfIncomplete] : []),
@@ -49,6 +58,12 @@ export function answerOf(
     cancelAsked: 'run.cancelAsked' in latest,
     plan: latest['run.planned']?.plan,
   }
+}
+
+/** Returns how long a run took, without a scheduled run's wait. Undefined if its time never came. */
+export function tookMs({ scheduled, launchedMs, startedMs, endedMs }: RunSummaryFacts): number | undefined {
+  const fromMs = scheduled ? launchedMs : startedMs
+  return fromMs === undefined ? undefined : endedMs - fromMs
 }
 
 /**

@@ -1,5 +1,4 @@
 import { availabilityIn, withOutage } from '../../views/availability.ts'
-import type { Recovery } from '../../views/recovery.ts'
 import type { AuditEvent, DecisionChecked } from '../record/event.ts'
 import type { Store, Verification } from '../record/store.ts'
 import { type Incomplete, missingStepFinder } from '../verify/missing-steps.ts'
@@ -12,7 +11,6 @@ import type { Bypassed, Call, GuardReport, Repeated, Report, StepReport, Try, Un
 import { peopleCollector } from './people.ts'
 import { troublesOf } from './troubles.ts'
 import { readers } from '../plugins.ts'
-import { readQuorumEvidence } from './earlier-runs.ts'
 import type { QuorumEvidence } from '../record/reader.ts'
 import { readProgram, inputsAsTyped } from './program.ts'
 
@@ -23,11 +21,21 @@ export const everything: Limits = { steps: Infinity, calls: Infinity }
 
 export const summaryOnly: Limits = { steps: 0, calls: 0 }
 
-/** Returns the report on a run, or undefined if the store has no events for it. Throws `StoreError`. */
+interface ReportOptions {
+  readonly verification?: Verification | undefined
+  readonly limits?: Limits
+  /** Reads what other runs saw of the cluster's quorum before a recovery. */
+  readonly earlier?: (cluster: string, untilMs: number) => Promise<readonly QuorumEvidence[]>
+}
+
+/**
+ * Returns what a run's events say, or undefined if the store has none. `readVerifiedReport` also checks them. Throws
+ * `StoreError`.
+ */
 export async function readReport(
-  store: Pick<Store, 'events' | 'blob' | 'runs'>,
+  store: Pick<Store, 'events' | 'blob'>,
   run: string,
-  options: { readonly verification?: Verification | undefined; readonly limits?: Limits } = {},
+  options: ReportOptions = {},
 ): Promise<Report | undefined> {
   const builder = reportBuilder(options.limits)
   const finder = missingStepFinder()
@@ -40,10 +48,7 @@ export async function readReport(
   if (report === undefined) return undefined
   const { cluster, program, inputs } = report.answer
   const untilMs = report.recovery?.stopped.latestMs
-  const earlier =
-    untilMs &&
-    typeof cluster === 'string' &&
-    (await readQuorumEvidence(store, { own: run, cluster, untilMs }))
+  const earlier = untilMs && typeof cluster === 'string' && (await options.earlier?.(cluster, untilMs))
   return {
     ...report,
     ...(earlier && builder.report(options.verification, incomplete, earlier)),
@@ -51,14 +56,11 @@ export async function readReport(
   }
 }
 
-/** Returns the recovery metrics so far, or undefined if the run is not a recovery or is incomplete. Throws `StoreError`. */
-export const readRecovery = async (
-  store: Pick<Store, 'events' | 'blob' | 'runs'>,
-  run: string,
-): Promise<Recovery | undefined> => (await readReport(store, run, { limits: summaryOnly }))?.recovery
-
-/** Builds a report from a run's events, which must be added in order. */
-export function reportBuilder(limits: Limits = everything) {
+/** Builds a report from a run's events, which must be added in order. With `known`, the run may have none. */
+export function reportBuilder(
+  limits: Limits = everything,
+  known?: { readonly run: string; readonly workflow: string; readonly atMs: number },
+) {
   const attempts = attemptsCollector(limits)
   const people = peopleCollector()
   const cluster = clusterCollector()
@@ -71,7 +73,7 @@ export function reportBuilder(limits: Limits = everything) {
   const rechecks: NonNullable<Report['rechecks']>[number][] = []
   const reloads: NonNullable<Report['reloads']>[number][] = []
   const repeated: Repeated[] = []
-  let facts: RunFacts | undefined
+  let facts: RunFacts | undefined = known && { ...known, firstMs: known.atMs, lastMs: known.atMs, latest: {} }
   let events = 0
 
   function add(event: AuditEvent): void {
@@ -95,12 +97,13 @@ export function reportBuilder(limits: Limits = everything) {
         return
       case 'run.rechecked':
         rechecks.push({ atMs, changes: event.data.changes })
+        if (event.data.changes.length === 0) facts.launchedMs = atMs
         return
       case 'decision.checked':
         checked.push(event.data)
         return
       case 'action.begun':
-        cluster.begun(event.action ?? '', event.data.effect)
+        cluster.begun(event.action ?? '', event.data.effect, event.data.with)
         if ((event.attempt ?? 1) > 1) repeated.push({ atMs, step, attempt: event.attempt ?? 1 })
         return
       case 'action.done':
@@ -160,6 +163,7 @@ export function reportBuilder(limits: Limits = everything) {
           recovery,
           incomplete,
         }),
+        down: incomplete ? [] : cluster.down(ended?.outcome === 'done'),
         incomplete,
         recovery,
         restored: restoring.map((one) => one.restored()).find(Boolean),

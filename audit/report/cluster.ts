@@ -2,7 +2,7 @@ import { type ClusterModel, differencesOf, type MemberDifference } from '../../d
 import { type MemberStatus, membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { recordOf } from '../../dsl/util/json.ts'
-import type { ClusterChange, ObservedCluster, MarginPoint, InStep } from './model.ts'
+import type { ClusterChange, ObservedCluster, MarginPoint, InStep, MemberLeftDown } from './model.ts'
 import { counted, moment } from './times.ts'
 import type { MemberState } from '../record/reader.ts'
 import { readers } from '../plugins.ts'
@@ -17,7 +17,10 @@ export function clusterCollector() {
   let before: ObservedCluster | undefined
   let after: ObservedCluster | undefined
   let [changesBefore, changesAfter] = [0, 0]
+  /** The hosts whose members were taken out of service after the last observation. */
+  const takenDown = new Set<string>()
   const see = (state: ObservedCluster): void => {
+    takenDown.clear()
     if (before === undefined) changesBefore = changesAfter
     before ??= state
     after = state
@@ -28,8 +31,23 @@ export function clusterCollector() {
     change: (): ClusterChange | undefined =>
       before &&
       after && { before, after, differences: changesOf(before, after), changesBefore, changesAfter },
+    /** A run that is done has brought back the members that it took out of service, or was meant to stop them. */
+    down(isDone: boolean): readonly MemberLeftDown[] {
+      const members = after?.members ?? []
+      const seen =
+        changesAfter > 0 && isDone ? [] : members.filter(({ healthy, unknown }) => !healthy && !unknown)
+      const hosts = new Set([...seen.map(({ host }) => host), ...(isDone ? [] : takenDown)])
+      return [...hosts].map((host) => ({
+        host,
+        member: members.find((one) => one.host === host)?.name,
+        isObserved: changesAfter === 0,
+      }))
+    },
     /** Counts an action that may change the membership or whether members are serving. */
-    begun(action: string, effect: string): void {
+    begun(action: string, effect: string, input?: Json): void {
+      const { host, hosts } = recordOf(input)
+      for (const one of effect === 'disrupt' ? [host, hosts].flat() : [])
+        if (typeof one === 'string') takenDown.add(one)
       if (
         effect === 'disrupt' ||
         effect === 'destroy' ||

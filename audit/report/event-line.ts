@@ -3,6 +3,7 @@ import { startTimeText } from '../../dsl/program/start-time.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { decisionText } from '../../dsl/policy/decision-names.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent, EventData, Output } from '../record/event.ts'
@@ -16,13 +17,34 @@ import { skipReasonOf } from '../../dsl/program/skipped-work.ts'
  * Describes an event in one line, without its time and run: `restart etcd-2: systemctl restart etcd: exit code 1 (412 ms)`.
  * The line may contain text from hosts and users, so the caller must escape it.
  */
-export function describe(event: AuditEvent): string {
+export function describe(event: AuditEvent, before: EarlierEvents = {}): string {
   const where = [event.step, event.host].filter((part) => part !== undefined).join(' ')
   const again = event.attempt !== undefined && event.attempt > 1 ? ` [attempt ${event.attempt}]` : ''
-  return `${where === '' ? '' : `${where}: `}${oneLine(sentence(event), 400)}${again}`
+  return `${where === '' ? '' : `${where}: `}${oneLine(sentence(event, before), 400)}${again}`
 }
 
-function sentence(event: AuditEvent): string {
+/** What the earlier events of the run have said. */
+interface EarlierEvents {
+  /** The changes that a scheduled run found at its time. */
+  changes?: readonly string[]
+  isScheduled?: boolean
+  launchedMs?: number
+}
+
+/** Returns a function that describes a run's events, which must be given in order. It accepts forged ones too. */
+export function eventDescriber(): (event: AuditEvent) => string {
+  const before: EarlierEvents = {}
+  const next = (event: AuditEvent): string => {
+    if (event.name === 'run.began') before.isScheduled = event.data.scheduled !== undefined
+    if (event.name === 'run.rechecked') before.changes = event.data.changes
+    if (event.name === 'run.rechecked' && event.data.changes.length === 0)
+      before.launchedMs = Date.parse(event.at)
+    return describe(event, before)
+  }
+  return (event) => orElse(() => next(event), 'this event is invalid')
+}
+
+function sentence(event: AuditEvent, { changes = [], isScheduled, launchedMs }: EarlierEvents): string {
   const action = event.summary === undefined ? (event.action ?? 'the action') : `“${event.summary}”`
   const entry = texts(recordOf(event.data)['entry'])
   switch (event.name) {
@@ -32,8 +54,8 @@ function sentence(event: AuditEvent): string {
       return `${identityText(event.data)} ${verb} ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}${when}${after(reason)}`
     }
     case 'run.refused': {
-      const { by, runbook, reason } = event.data
-      return `${identityText({ by })} could not start ${runbook}${reason === undefined ? '' : ` (reason given: ${reason})`}`
+      const { runbook, reason } = event.data
+      return `${identityText(event.data)} could not start ${runbook}${reason === undefined ? '' : ` (reason given: ${reason})`}`
     }
     case 'run.reloaded':
       if (event.data.isFound)
@@ -56,7 +78,8 @@ function sentence(event: AuditEvent): string {
     }
     case 'run.ended': {
       const { outcome, message, startedMs, endedMs } = event.data
-      return `the run finished: ${outcomeLabel(outcome).word} (${lasted(endedMs - startedMs)})${after(message)}`
+      const fromMs = isScheduled ? launchedMs : startedMs
+      return `the run finished: ${outcomeLabel(outcome).word} (${fromMs === undefined ? 'never started' : lasted(endedMs - fromMs)})${after(message)}`
     }
     case 'run.cancelAsked':
       return `${identityText({ by: '', ...entry })} cancelled the run`
@@ -107,8 +130,10 @@ function sentence(event: AuditEvent): string {
       return `etcd ${event.data.call}: failed (${lasted(event.data.ms)})${after(event.data.message)}`
     case 'etcd.unknown':
       return `etcd ${event.data.call}: outcome unknown (${lasted(event.data.ms)})${after(event.data.message)}`
-    case 'person.asked':
-      return `asked: ${entry['summary'] ?? ''}${after(entry['message'])}`
+    case 'person.asked': {
+      const lines = (entry['message'] ?? '').split('\n').filter((line) => !changes.includes(line))
+      return `asked: ${entry['summary'] ?? ''}${after(lines.join('\n'))}`
+    }
     case 'person.decided':
       return decision('decided', entry, entry['comment'])
     case 'person.refused':

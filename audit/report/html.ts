@@ -3,7 +3,7 @@ import { documentOf, policyOf, section, tableOf, listHtml } from './document.ts'
 import { patterns } from './html-pictures.ts'
 import { type Content, html } from './markup.ts'
 import type { Report } from './model.ts'
-import { reportSections, reportTitle } from './sections.ts'
+import { renderSections, reportTitle } from './sections.ts'
 import { moment } from './times.ts'
 import { truncatedWithCount } from './visible.ts'
 import { badge } from './words.ts'
@@ -29,7 +29,9 @@ export function htmlReport(report: Report, writtenMs: number): string {
 /** Renders the sections of the report, for a page that has its own title. */
 export const reportBody = (report: Report, blobUrl?: BlobUrl): Content => [
   patterns,
-  reportSections(report).map(({ id, title, blocks }) => section(id, title, blocksHtml(blocks, blobUrl))),
+  renderSections(report, (all) =>
+    all.map(({ id, title, blocks }) => section(id, title, blocksHtml(blocks, blobUrl))),
+  ),
 ]
 
 const blocksHtml = (blocks: Blocks, blobUrl?: BlobUrl): Content =>

@@ -1,6 +1,6 @@
-import { type Block, type Blocks, isBlank, isList, isPart, type Text } from './content.ts'
+import { type Block, type Blocks, isBlank, isList, isPart, type Section, type Text } from './content.ts'
 import type { Report } from './model.ts'
-import { reportSections, reportTitle } from './sections.ts'
+import { renderSections, reportTitle } from './sections.ts'
 import { moment } from './times.ts'
 import { visibleLine, truncatedWithCount, visible } from './visible.ts'
 
@@ -10,17 +10,16 @@ import { visibleLine, truncatedWithCount, visible } from './visible.ts'
  * steps are shown only with `full`.
  */
 export function markdownReport(report: Report, writtenMs: number, { full = false } = {}): string {
-  const parts = [
-    `# Report: ${span(reportTitle(report))}`,
-    `Generated at ${moment(writtenMs)} UTC from Quorate’s audit log. All times are UTC.`,
-    ...reportSections(report, { brief: !full })
+  const generated = `Generated at ${moment(writtenMs)} UTC from Quorate’s audit log. All times are UTC.`
+  const body = (sections: readonly Section[]) =>
+    sections
       .filter(({ drawn }) => !drawn)
       .flatMap(({ title, blocks }, at) => [
-        at === 1 ? '---' : '',
         `## ${title}`,
         ...blocksMarkdown(blocks, 3),
-      ]),
-  ]
+        ...(at === 0 ? ['---', generated] : []),
+      ])
+  const parts = [`# Report: ${span(reportTitle(report))}`, ...renderSections(report, body, { brief: !full })]
   return `${parts.filter((part) => part !== '').join('\n\n')}\n`
 }
 

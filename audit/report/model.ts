@@ -6,6 +6,7 @@ import type { Recovery } from '../../views/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { EventData, Output, RunAdmitted, RunBegan, RunOutcome } from '../record/event.ts'
 import type { Verification } from '../record/store.ts'
+import type { Integrity } from '../verify/integrity.ts'
 import type { Incomplete } from '../verify/missing-steps.ts'
 import type { MemberState, RestoredData } from '../record/reader.ts'
 
@@ -15,6 +16,11 @@ import type { MemberState, RestoredData } from '../record/reader.ts'
  */
 export interface Report {
   readonly v: 1
+  /** If this is `modified` or `missing`, everything except `verification` may be forged. */
+  readonly integrity?: Integrity
+  readonly doubts?: readonly DoubtfulSource[] | undefined
+  /** The members that the run left out of service, or last saw unhealthy. */
+  readonly down: readonly MemberLeftDown[]
   /** The inputs, with units for durations. */
   readonly typedInputs?: Json
   readonly restored?: RestoredData | undefined
@@ -56,6 +62,20 @@ export interface Report {
   readonly verification?: Verification | undefined
 }
 
+/** Another run that a recovery's figures draw on, and that is not intact. One that was tampered with is not used. */
+export interface DoubtfulSource {
+  readonly run: string
+  readonly workflow: string
+  readonly integrity: Integrity
+}
+
+export interface MemberLeftDown {
+  readonly host: string
+  readonly member?: string | undefined
+  /** False if the run has changed members since it last inspected them. */
+  readonly isObserved: boolean
+}
+
 /** When each stage of an incident was first reached. `firedMs` comes from the clock of the alert's sender. */
 export interface IncidentTimes {
   readonly firedMs: number
@@ -72,11 +92,17 @@ export interface RunSummaryFacts extends Partial<RunBegan> {
   readonly run: string
   readonly workflow: string
   readonly startedMs: number
+  /** When a scheduled run's wait ended. */
+  readonly launchedMs?: number
+  /** Set if the run only makes a plan, even if it has not finished or has failed. */
+  readonly isPlan?: true
   /** The time of the last event, if the end of the run was not recorded. */
   readonly endedMs: number
   /** `open` means that the end of the run has not been recorded. */
   readonly outcome: RunOutcome | 'open'
   readonly message: string
+  /** The runbook's sentence on what is now true, or "". */
+  readonly summary: string
   readonly outputs?: Json | undefined
   /** Sentences about data that was lost, destroyed or may have changed. */
   readonly lost: readonly string[]

@@ -32,6 +32,10 @@ const columns = [
   'lostEvidence',
   'restoredKeys',
   'unknownKey',
+  'integrity',
+  'doubts',
+  'reason',
+  'summary',
 ] as const
 
 /** Formats the rows as RFC 4180 CSV. Without the byte order mark, Excel does not detect UTF-8. */
@@ -47,6 +51,7 @@ function cellOf(value: RecoveryRow[keyof RecoveryRow]): string {
   if (value === null || typeof value === 'number' || typeof value === 'boolean') return String(value ?? '')
   const text = [value]
     .flat()
+    .map((one) => (typeof one === 'object' ? `${one.workflow} (${one.integrity})` : one))
     .join(', ')
     .replace(/\p{C}/gu, ' ')
     .replace(/(^|;)(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'")

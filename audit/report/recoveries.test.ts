@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { sampleLog, type SampleRun } from '../../test/support/samples/runs.ts'
+import type { RunAdmitted } from '../record/event.ts'
 import { readReport } from './build.ts'
 import { listRecoveries } from './recoveries.ts'
 import { flagsOf, lossCell, outageCell, type RecoveryRow } from './recovery-row.ts'
@@ -32,7 +33,7 @@ const stop = { runbook: 'etcd-stop-cluster', atMs: at(-9000), steps: { 'service.
 
 async function listed(...runs: SampleRun[]) {
   for (const run of runs) await log.add(run)
-  return (await listRecoveries(log.store, {})).recoveries
+  return (await listRecoveries(log.store, {}, log.trust)).recoveries
 }
 
 test.each<[string, SampleRun[], number | null, number | null]>([
@@ -93,6 +94,34 @@ test.each<[Partial<SampleRun>, object]>([
 ])('a custom runbook is listed by what it did, whatever its later versions do: %j', async (run, row) => {
   const later = Array.from({ length: 21 }, (_, index) => ({ runbook: 'mine', atMs: at(10 + index) }))
   expect(await listed({ runbook: 'mine', atMs: at(0), ...run }, ...later)).toMatchObject([row])
+})
+
+test('a row has the reason and the summary, and a name matches in any case', async () => {
+  await log.add({
+    ...recovery(),
+    began: { by: 'Émile@laptop', reason: 'INC-7' },
+    outputs: { summary: 'demo is back.' },
+  })
+  for (const person of ['émile', 'ÉMILE@Laptop'])
+    expect((await listRecoveries(log.store, { person }, log.trust)).recoveries).toMatchObject([
+      { integrity: 'intact', reason: 'INC-7', summary: 'demo is back.' },
+    ])
+  expect((await listRecoveries(log.store, { person: 'mile' })).recoveries).toEqual([])
+})
+
+test.each(['open', 'failed', 'planned'] as const)('a plan that is %s is no recovery', async (outcome) => {
+  const admitted = { kind: 'plan', by: 'ada' } as RunAdmitted
+  expect(
+    await listed(
+      { ...recovery(), outcome, id: 'plan-etcd-recover-demo' },
+      { ...recovery(), outcome, more: (story) => story.tell('run.admitted', {}, admitted) },
+    ),
+  ).toEqual([])
+})
+
+test('figures that rely on a run without a seal are flagged', async () => {
+  const [row] = await listed(saw('no', -100, { outcome: 'open' }), recovery())
+  expect(row && flagsOf(row).map(({ word }) => word)).toEqual(['evidence not verified'])
 })
 
 test('emergency access and overrides are flagged', async () => {

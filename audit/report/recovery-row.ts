@@ -13,16 +13,23 @@ import {
   wordingText,
 } from '../../views/recovery.ts'
 import { hasUnknownKey, type RunRow } from '../record/store.ts'
-import type { Report } from './model.ts'
+import { type Integrity, integrityOf, isTampered, type TamperedRun } from '../verify/integrity.ts'
+import type { DoubtfulSource, Report } from './model.ts'
 import { acceptedAnswers, approversOf, mayLackDecisions } from './people.ts'
 import { counted, lasted } from './times.ts'
-import { type Label, unknownIfIncomplete } from './words.ts'
+import { integrityLabels, type Label, outcomeLabel, unknownIfIncomplete } from './words.ts'
 
 /**
  * A run that restored data or quorum. Times are in UTC. `null` means unknown or not applicable; in `lostFrom` and
  * `lostUntil` it can also mean that no writes were lost.
  */
-export type RecoveryRow = Readonly<ReturnType<typeof recoveryRow>>
+export type RecoveryRow = Readonly<
+  Omit<ReturnType<typeof recoveryRow>, 'outcome' | 'auditBypassed' | 'incomplete'> & {
+    outcome: Report['answer']['outcome'] | 'unknown'
+    auditBypassed: boolean | null
+    incomplete: boolean | null
+  }
+>
 
 export const kindNames = {
   'quorum-lost': 'Quorum lost',
@@ -53,7 +60,12 @@ export function recoveryRow(row: RunRow, kind: RecoveryKind, report: Report, inc
   const proposal = incident?.decisions.findLast(({ settledMs = Infinity }) => settledMs <= beganMs)
   const decisions = [...(proposal ? [proposal] : []), ...report.decisions]
   const overridden = guards.flatMap(({ verdict, guard = '' }) => (verdict === 'overridden' ? guard : []))
+  const integrity: Integrity = integrityOf(verification)
+  const doubts: readonly DoubtfulSource[] = report.doubts ?? []
   return {
+    integrity,
+    /** The other runs that the figures draw on, if they are not intact. */
+    doubts,
     run,
     workflow,
     began: isoTime(beganMs),
@@ -61,6 +73,9 @@ export function recoveryRow(row: RunRow, kind: RecoveryKind, report: Report, inc
     kind,
     planned: incomplete ? null : recovery !== undefined && isPlanned(recovery),
     cause: recovery ? causeText(recovery) : incomplete ? unknownIfIncomplete : kindNames[kind],
+    /** The reason that the requester gave, and the run's sentence on its result. Both can be "". */
+    reason: began?.reason ?? '',
+    summary: answer.summary,
     requester: identityText(requester ?? began ?? { by: '' }),
     approvers: approversOf(decisions),
     emergency:
@@ -75,6 +90,41 @@ export function recoveryRow(row: RunRow, kind: RecoveryKind, report: Report, inc
     incomplete: incomplete !== undefined,
     modified: verification && !hasUnknownKey(verification) ? !verification.ok : null,
     unknownKey: verification ? hasUnknownKey(verification) : null,
+  }
+}
+
+/** Returns the row of a run that was tampered with. It has only what the run's seal signs. */
+export function tamperedRecoveryRow({
+  run,
+  workflow,
+  integrity,
+  beganMs,
+  cluster = '',
+}: TamperedRun): RecoveryRow {
+  const unknown = `unknown: ${integrityLabels[integrity].word}`
+  return {
+    ...{
+      integrity,
+      doubts: [],
+      run,
+      workflow,
+      began: beganMs === undefined ? '' : isoTime(beganMs),
+      cluster,
+    },
+    ...{
+      kind: 'unknown',
+      planned: null,
+      cause: unknown,
+      reason: '',
+      summary: '',
+      requester: '',
+      approvers: [],
+    },
+    ...{ emergency: null, emergencyReason: null, overrides: [], auditBypassed: null },
+    ...{ outage: unknown, outageMs: null, outageBasis: null, outageLeastMs: null, outageMostMs: null },
+    ...{ outageEvidence: null, lost: unknown, lostCount: null, lostUnit: null, lostExact: false },
+    ...{ lostFrom: null, lostUntil: null, lostEvidence: null, restoredKeys: null },
+    ...{ outcome: 'unknown', incomplete: null, modified: true, unknownKey: null },
   }
 }
 
@@ -146,18 +196,23 @@ export function lossCell(row: RecoveryRow): string {
   return isDataOnly(row) ? '–' : 'unknown'
 }
 
-export const approverCell = ({ approvers, incomplete }: RecoveryRow): string =>
-  approvers.join(', ') || (incomplete ? 'none recorded' : 'nobody')
+export const approverCell = ({ approvers, incomplete, integrity, doubts }: RecoveryRow): string =>
+  approvers.join(', ') ||
+  (isTampered(integrity) ? 'unknown' : incomplete || doubts.length > 0 ? 'none recorded' : 'nobody')
+
+export const outcomeCell = ({ outcome }: RecoveryRow): Label =>
+  outcome === 'unknown' ? { sign: '?', word: 'unknown', tone: '' } : outcomeLabel(outcome)
 
 export function flagsOf(row: RecoveryRow): readonly Label[] {
+  const lacksEvidence = row.doubts.some(({ integrity }) => isTampered(integrity))
   const flags: readonly (readonly [boolean | null, Label])[] = [
-    [row.modified, { sign: '✗', word: 'log modified', tone: 'bad' }],
-    [row.unknownKey, { sign: '!', word: 'unknown key', tone: 'warn' }],
+    ...(row.integrity === 'intact' ? [] : [[true, integrityLabels[row.integrity]] as const]),
+    [lacksEvidence, { sign: '✗', word: 'evidence modified', tone: 'bad' }],
+    [!lacksEvidence && row.doubts.length > 0, { sign: '?', word: 'evidence not verified', tone: 'warn' }],
     [row.emergency, { sign: '!', word: 'emergency', tone: 'bad' }],
     [row.overrides.length > 0, { sign: '!', word: 'override', tone: 'warn' }],
     [row.auditBypassed, { sign: '!', word: 'log bypassed', tone: 'warn' }],
     [row.incomplete, { sign: '?', word: 'incomplete', tone: 'warn' }],
-    [row.modified === null, { sign: '?', word: 'not verified', tone: '' }],
     [row.planned, { sign: '·', word: 'planned', tone: '' }],
   ]
   return flags.flatMap(([isSet, label]) => (isSet ? label : []))

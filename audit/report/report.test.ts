@@ -3,6 +3,8 @@ import type { Json } from '../../dsl/program/program.ts'
 import { recoveryLines, revivedLeases } from '../../views/recovery.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { everything, readReport, reportBuilder } from './build.ts'
+import { eventDescriber } from './event-line.ts'
+import { markdownReport } from './markdown.ts'
 import type { Report } from './model.ts'
 import {
   action,
@@ -464,6 +466,42 @@ describe('an action under way', () => {
 
 const printedNothing = { bytes: 0, sha256: '', head: '', tail: '' }
 
+test('a report opens with its integrity, then a member that may be down, the result and the request', () => {
+  const report = reportOf((story) => {
+    const input = { effect: 'disrupt', with: { host: 'h3' }, undo: false } as const
+    story.tell('action.begun', { step: 'stop', action: 'service.stop' }, input)
+  }, 'cancelled')
+  const outputs = { todo: ['Start h3.'] }
+  expect(
+    markdownReport({ ...report, answer: { ...report.answer, summary: 'Nothing else changed.', outputs } }, 0),
+  ).toMatch(
+    /Summary\s+Audit log: .*`h3` may have been down.*Nothing else changed.*Start h3.*\*\*Request.*\*\*Decisions/s,
+  )
+})
+
+test('a scheduled run is timed from its start, and its changes are told once', () => {
+  const story = storyOf('r', 'w', 0)
+  const scheduled = { text: '1970-01-02T00:00Z', atMs: 86_400_000 }
+  story.tell('run.began', {}, { ...beganOf('touch', 'Touch', 'demo', 'ada'), scheduled })
+  story.pass(scheduled.atMs)
+  const [changes, difference] = [['The runbook has changed.'], ['+ echo two']]
+  const program = { by: 'ada', hash: '', program: '', inputs: {} }
+  story.tell('run.reloaded', {}, { ...program, ask: 1, isFound: true, difference })
+  story.tell('run.rechecked', {}, { ask: 1, changes })
+  const message = [...changes, ...difference].join('\n')
+  story.tell('person.asked', {}, { entry: { kind: 'asked', at: '', ask: 2, message } })
+  story.tell('run.rechecked', {}, { ask: 2, changes: [] })
+  story.pass(5000)
+  ended(story, 0, 'done', '')
+  const [lines, text] = [
+    story.events.map(eventDescriber()).join('\n'),
+    markdownReport(reportOn(story.events), 0),
+  ]
+  expect([lines.match(/runbook has changed/g)?.length, text.match(/echo two/g)?.length]).toEqual([1, 1])
+  expect(lines).toContain('done (5.0 s)')
+  expect(text).toContain('finished after 5.0 s')
+})
+
 test('readReport adds the verification', async () => {
   const store = {
     async *events() {
@@ -472,7 +510,7 @@ test('readReport adds the verification', async () => {
     blob: async () => undefined,
   }
   const verification = { ok: true, events: 1, checkpoints: 1, signers: [], anchored: 0, wrong: [], notes: [] }
-  const report = await readReport({ ...store, runs: async () => ({ runs: [], total: 0 }) }, 'run-0001', {
+  const report = await readReport(store, 'run-0001', {
     verification,
   })
   expect(report).toEqual({ ...reportOn(replacedMember()), verification, typedInputs: report?.answer.inputs })

@@ -35,12 +35,30 @@ import { stepBlocks } from './step-section.ts'
 import { decisionOrigin, summaryBlocks } from './summary-section.ts'
 import { counted } from './times.ts'
 import { cautionsOf, statuses, verdicts, verificationLabel } from './words.ts'
+import { isTampered } from '../verify/integrity.ts'
+import { tamperedBlocks } from './verdict.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { withUnknowns } from '../../views/run/outputs.ts'
 
 /**
- * Returns all sections, starting with what an auditor needs first. With `brief`, each successful step takes one line.
+ * Renders all sections, starting with what an auditor needs first. With `brief`, each successful step takes one line.
+ * The claims of a run that was tampered with follow the verdict, if they can be rendered at all.
  */
-export function reportSections(report: Report, { brief = false } = {}): readonly Section[] {
+export function renderSections<Output>(
+  report: Report,
+  render: (sections: readonly Section[]) => Output,
+  { brief = false } = {},
+): Output {
+  if (!isTampered(report.integrity)) return render(reportSections(report, brief))
+  const verdict = { id: 'verdict', title: 'Do not rely on this report', blocks: tamperedBlocks(report) }
+  const claims = () =>
+    reportSections(report, brief)
+      .filter(({ id, drawn }) => report.counts.events > 0 && !drawn && id !== 'record')
+      .map(({ id, title, blocks }) => ({ id, title: `Unverified: ${title.toLowerCase()}`, blocks }))
+  return orElse(() => render([verdict, ...claims()])) ?? render([verdict])
+}
+
+function reportSections(report: Report, brief: boolean): readonly Section[] {
   const failed = report.troubles.some(({ last }) => last) ? 'Failed step' : 'Failures during the run'
   const all: readonly Section[] = [
     { id: 'request', title: 'Summary', blocks: summaryBlocks(report) },
@@ -60,8 +78,10 @@ export function reportSections(report: Report, { brief = false } = {}): readonly
   return all.filter(({ blocks }) => blocks.some(Boolean))
 }
 
-export const reportTitle = ({ answer: { title, runbook, workflow, cluster } }: Report): string =>
-  `${title ?? runbook ?? workflow}${cluster === undefined ? '' : ` · ${cluster}`}`
+export function reportTitle({ integrity, answer: { title, runbook, workflow, cluster } }: Report): string {
+  if (isTampered(integrity)) return `${integrity === 'missing' ? 'Missing' : 'Modified'} run ${workflow}`
+  return `${title ?? runbook ?? workflow}${cluster === undefined ? '' : ` · ${cluster}`}`
+}
 
 function requestBlocks({ answer, typedInputs }: Report): Blocks {
   const { by, runbook, cluster, lock, hash, inputs, outputs, plan } = answer
@@ -117,14 +137,17 @@ function decisionBlocks(report: Report): Blocks {
   return report.decisions.length === 0 ? [paragraph(ownText('No decisions were requested or made.'))] : listed
 }
 
-const reloadBlocks = ({ reloads = [] }: Report): Blocks =>
+/** A question that showed the whole difference already has it under "Decisions". */
+const reloadBlocks = ({ reloads = [], decisions }: Report): Blocks =>
   reloads.flatMap(({ by, signer, atMs, hash, difference, isFound }) => [
     paragraph(
       isFound
         ? phrase`At ${time(atMs)}, the scheduled run found the edited program ${codePart(`sha256:${hash}`)}, which needs a new approval.`
         : phrase`${identityText({ by, signer })} reloaded the runbook at ${time(atMs)}. The run went on with ${codePart(`sha256:${hash}`)}.`,
     ),
-    preformatted(difference.join('\n'), 100_000),
+    difference.length > 0 && decisions.some(({ message }) => message?.endsWith(difference.join('\n')))
+      ? note(ownText('The difference is under “Decisions”.'))
+      : preformatted(difference.join('\n'), 100_000),
   ])
 
 const missingBlocks = ({ incomplete }: Report): Blocks =>

@@ -9,6 +9,9 @@ import {
   recoveryHeadline,
 } from '../../views/recovery.ts'
 import { incompleteText } from '../verify/missing-steps.ts'
+import { recordOf } from '../../dsl/util/json.ts'
+import { tookMs } from './answer.ts'
+import { doubtBlocks } from './verdict.ts'
 import { nowText } from './cluster.ts'
 import {
   aside,
@@ -32,36 +35,32 @@ import { lasted } from './times.ts'
 import { gapText, outcomeLabel, unknownIfIncomplete, verificationLabel } from './words.ts'
 import { acceptedAnswers, approversOf, mayLackDecisions } from './people.ts'
 
-/** Builds the first screen of a report, which doubles as a one-page summary for a ticket. */
+/** Builds the first screen of a report, which doubles as a one-page summary for a ticket. The verdict comes first. */
 export function summaryBlocks(report: Report): Blocks {
   const { answer, verification } = report
-  const { by, reason, runbook, title, workflow, cluster, startedMs, endedMs, outcome, availability } = answer
-  const duration = ownText(lasted(endedMs - startedMs))
+  const { workflow, outcome, availability, message, summary } = answer
+  const { warning, todo } = recordOf(answer.outputs)
+  const headline = report.recovery && [ownText(recoveryHeadline(report.recovery)), approvedBy(report)]
   return [
-    report.incomplete && box('warn', paragraph([ownText(incompleteText(report.incomplete)), consequence])),
-    report.recovery && paragraph([ownText(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
     paragraph(
-      [
-        phrase`${answer.assurance === 'unknown' ? ownText('An unknown user') : identityText({ ...answer, by: by ?? '' })} ${ownText(answer.scheduled ? 'scheduled' : 'started')} “${title ?? runbook ?? workflow}”`,
-        cluster && phrase` on ${cluster}`,
-        answer.lock && phrase` on ${lockLabel(answer.lock)}`,
-        phrase` at ${time(startedMs)}. `,
-        outcome === 'open'
-          ? phrase`The last event was recorded ${duration} later.`
-          : phrase`The run finished after ${duration}.`,
-      ],
-      'lead',
+      phrase`Audit log: ${label(verificationLabel(verification))}. Outcome: ${label(outcomeLabel(outcome))}`,
     ),
+    ...doubtBlocks(report),
+    report.incomplete && box('warn', paragraph([ownText(incompleteText(report.incomplete)), consequence])),
+    downBox(report),
     ...acceptedAnswers(report.decisions).map(emergencyBox),
-    answer.message !== '' && box(outcomeLabel(outcome).tone, messageBlock(answer.message)),
+    typeof warning === 'string' && warning !== '' && box('warn', paragraph(warning)),
+    message !== '' && box(outcomeLabel(outcome).tone, messageBlock(message)),
+    summary !== '' && paragraph(summary, 'lead'),
+    headline && paragraph(headline, 'lead'),
     terms(
-      ['Outcome', label(outcomeLabel(outcome))],
-      ['Reason given', reason ?? ownText('none')],
+      ['Left to do', Array.isArray(todo) && items(todo.map(String))],
+      ['Request', requestText(answer)],
+      ['Decisions', decided(report)],
       ['Scheduled for', scheduleText(report)],
       ['Admission', admissionText(answer)],
       ...factsOf(report),
       ['Availability', availability && items(availabilityLines(availability))],
-      ['Decisions', decided(report)],
       [
         'Runbook',
         report.reloads &&
@@ -70,9 +69,38 @@ export function summaryBlocks(report: Report): Blocks {
           ),
       ],
       ['Run ID', codePart(workflow)],
-      ['Verification', label(verificationLabel(verification))],
     ),
   ]
+}
+
+function requestText(answer: Report['answer']): Text {
+  const { by = '', reason, runbook, title, workflow, cluster, lock, startedMs, outcome, scheduled } = answer
+  const ms = tookMs(answer)
+  const duration = ownText(lasted(ms ?? 0))
+  return [
+    phrase`${answer.assurance === 'unknown' ? ownText('An unknown user') : identityText({ ...answer, by })} ${ownText(scheduled ? 'scheduled' : 'started')} “${title ?? runbook ?? workflow}”`,
+    cluster && phrase` on ${cluster}`,
+    lock && phrase` on ${lockLabel(lock)}`,
+    phrase` at ${time(startedMs)}. `,
+    reason === undefined ? ownText('No reason was given. ') : phrase`Reason: “${reason}”. `,
+    ms === undefined
+      ? ownText(outcome === 'open' ? 'It has not started.' : 'It never started.')
+      : outcome === 'open'
+        ? phrase`The last event was recorded ${duration} after it started.`
+        : phrase`The run finished after ${duration}.`,
+  ]
+}
+
+function downBox({ down, answer: { outcome } }: Report): Block | false {
+  const when = ownText(outcome === 'open' ? 'at the last event' : 'when the run ended')
+  const sentences = down
+    .slice(0, 7)
+    .map(
+      ({ host, member, isObserved }) =>
+        phrase`${member ?? ownText('The member')} on ${host} ${ownText(isObserved ? 'was unhealthy' : 'may have been down')} ${when}. `,
+    )
+  const more = down.length > 7 && phrase`The same goes for ${down.length - 7} more.`
+  return down.length > 0 && box('bad', paragraph([sentences, more], 'lead'))
 }
 
 const consequence = ownText(

@@ -1,4 +1,5 @@
 import type { RunOutcome } from '../record/event.ts'
+import { type Integrity, integrityOf } from '../verify/integrity.ts'
 import type { RunRow, Verification } from '../record/store.ts'
 import { type Markup, html } from './markup.ts'
 import type { RunSummaryFacts, Call, Report, TryStatus } from './model.ts'
@@ -69,9 +70,18 @@ export function gapText({ availability }: RunSummaryFacts): string {
   return `${lasted(writes.longestGapMs)}${at}${during}`
 }
 
+export const integrityLabels = {
+  modified: { sign: '✗', word: 'log modified', tone: 'bad' },
+  missing: { sign: '✗', word: 'missing from the log', tone: 'bad' },
+  'unknown-key': { sign: '!', word: 'unknown key', tone: 'warn' },
+  unsealed: { sign: '?', word: 'not sealed', tone: 'warn' },
+  unverified: { sign: '?', word: 'not verified', tone: '' },
+} as const satisfies Readonly<Record<Exclude<Integrity, 'intact'>, Label>>
+
 export function verificationLabel(verification: Verification | undefined): Label {
   if (verification === undefined) return { sign: '?', word: 'not verified', tone: 'warn' }
   const { ok, events, checkpoints, wrong, notes } = verification
+  if (integrityOf(verification) === 'missing') return integrityLabels.missing
   if (wrong.length > 0)
     return { sign: '✗', word: `audit log modified: ${counted(wrong.length, 'finding')}`, tone: 'bad' }
   const isIncomplete = notes.some(({ incomplete }) => incomplete)
@@ -79,6 +89,9 @@ export function verificationLabel(verification: Verification | undefined): Label
   if (!ok) return { sign: '!', word: `${prefix}not verified: signed by an unknown key`, tone: 'warn' }
   const unchanged = `${prefix}${counted(events, 'event')} unchanged, ${counted(checkpoints, 'checkpoint')}`
   if (checkpoints === 0) return { sign: '?', word: `${unchanged}: not sealed yet`, tone: 'warn' }
+  const from = notes.find(({ unsealed }) => unsealed)?.seq
+  if (from !== undefined)
+    return { sign: '?', word: `${prefix}not verified: no seal covers event ${from} and later`, tone: 'warn' }
   const word = `${unchanged}, signed by a trusted key`
   return isIncomplete ? { sign: '!', word, tone: 'warn' } : { sign: '✓', word, tone: 'good' }
 }
@@ -116,13 +129,14 @@ export function cautionsOf(report: Report): readonly string[] {
 /** Describes whether a run is sealed. Also flags a run that was modified, is incomplete or was not verified. */
 export function sealText(
   run: Pick<RunRow, 'sealed' | 'events'> & {
+    readonly integrity?: Integrity
     readonly changed?: boolean
     readonly unknownKey?: true
     readonly incomplete?: true
   },
 ): string {
   const { changed, sealed, events } = run
-  if (changed === true) return 'CHANGED'
+  if (changed === true) return run.integrity === 'missing' ? 'MISSING' : 'CHANGED'
   const incomplete = run.incomplete ? ', INCOMPLETE' : ''
   if (run.unknownKey) return `UNKNOWN KEY${incomplete}`
   if (sealed === 0) return `not yet${incomplete}`

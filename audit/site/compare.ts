@@ -1,6 +1,9 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { recoveryFacts, wordingText } from '../../views/recovery.ts'
-import { readReport } from '../report/build.ts'
+import { tookMs } from '../report/answer.ts'
+import { doubtText } from '../report/verdict.ts'
+import { readVerifiedReport } from '../report/verified.ts'
+import { verdictHtml } from './verdict.ts'
 import { tableOf } from '../report/document.ts'
 import { textHtml } from '../report/html.ts'
 import { type Content, html } from '../report/markup.ts'
@@ -27,18 +30,26 @@ import { acceptedAnswers, mayLackDecisions } from '../report/people.ts'
  * run key.
  */
 export async function comparePage(
-  { store, verify }: RunPages,
+  { auditor }: RunPages,
   query: Query,
   find: (name: string) => Promise<string | undefined>,
 ): Promise<SiteResponse> {
   const named = [query.text('a'), query.text('b'), ...query.all('run')]
   const [a, b, more] = named.filter((one) => one !== undefined)
   if (a === undefined || b === undefined || more !== undefined) return choose(a, more !== undefined)
-  const read = async (name: string) => {
-    const run = (await find(name)) ?? name
-    return readReport(store, run, { limits, verification: await verify(run) })
-  }
-  const [one, other] = [await read(a), await read(b)]
+  const [runA, runB] = [await find(a), await find(b)]
+  if (runA === undefined) return noSuchRun(a)
+  if (runB === undefined) return noSuchRun(b)
+  const tampered = [await auditor.tampered(runA), await auditor.tampered(runB)].filter(
+    (one) => one !== undefined,
+  )
+  if (tampered.length > 0)
+    return page(
+      'These runs cannot be compared',
+      verdictHtml({ tampered, hasUnknownKey: false, unchecked: 0 }),
+    )
+  const one = await readVerifiedReport(auditor, runA, limits)
+  const other = await readVerifiedReport(auditor, runB, limits)
   if (one === undefined) return noSuchRun(a)
   if (other === undefined) return noSuchRun(b)
   const compared = [...facts, ...recoveryRows(one, other)]
@@ -90,7 +101,7 @@ const fromAllSteps =
 
 const facts: readonly Fact[] = [
   ['Run', linkTo, notCompared],
-  ['Verification', ({ verification }) => badge(verificationLabel(verification)), notCompared],
+  ['Verification', verificationOf, notCompared],
   ['Started (UTC)', ({ answer }) => moment(answer.startedMs), notCompared],
   ['Runbook', ({ answer }) => answer.runbook ?? '–'],
   ['Definition', ({ answer }) => answer.hash?.slice(0, 16) ?? '–'],
@@ -98,7 +109,7 @@ const facts: readonly Fact[] = [
   ['Started by', ({ answer }) => identityText({ by: '', ...answer })],
   ['Inputs', ({ answer }) => textHtml(pairs(answer.inputs)) ?? '–', ({ answer }) => answer.inputs],
   ['Outcome', ({ answer }) => badge(outcomeLabel(answer.outcome)), ({ answer }) => answer.outcome],
-  ['Duration', ({ answer }) => lasted(answer.endedMs - answer.startedMs), notCompared],
+  ['Duration', durationOf, notCompared],
   ['Message', ({ answer }) => answer.message || '–'],
   ['Longest write gap', ({ answer }) => gapText(answer), notCompared],
   ['Lowest failure tolerance', fromAllSteps(lowestOf)],
@@ -122,6 +133,18 @@ function recoveryRows(one: Report, other: Report): readonly Fact[] {
 function factName([name, show, compare = show]: Fact, one: Report, other: Report): Content {
   const differs = JSON.stringify(compare(one)) !== JSON.stringify(compare(other))
   return [name, differs && html` <span class="warn state">differs</span>`]
+}
+
+function verificationOf({ verification, doubts = [] }: Report): Content {
+  return [
+    badge(verificationLabel(verification)),
+    doubts.map((one) => html`<p class="bad">${doubtText(one)}</p>`),
+  ]
+}
+
+function durationOf({ answer }: Report): string {
+  const ms = tookMs(answer)
+  return ms === undefined ? '–' : lasted(ms)
 }
 
 function lowestOf({ margin }: Report): string {

@@ -7,6 +7,9 @@ import { ticksOf } from '../report/scale.ts'
 import { counted, lasted, moment } from '../report/times.ts'
 import { badge, outcomeLabel } from '../report/words.ts'
 import type { RunRow } from '../record/store.ts'
+import { runDurationMs } from '../record/duration.ts'
+import { listVerifiedRuns } from '../report/listed.ts'
+import { verdictHtml } from './verdict.ts'
 import { field, page, runPath, dateFields } from './frame.ts'
 import { runQuery } from './list.ts'
 import type { Query } from './request.ts'
@@ -16,22 +19,24 @@ import type { RunPages } from './run.ts'
 type EndedRow = RunRow & { readonly ended: RunEnded }
 
 /** Shows a runbook's run durations over time, or a summary table of all runbooks. */
-export async function durationsPage({ store, examine }: RunPages, query: Query): Promise<SiteResponse> {
+export async function durationsPage({ auditor }: RunPages, query: Query): Promise<SiteResponse> {
   const { after: _after, ...asked } = runQuery(query)
-  const { runs, total } = await store.runs({ ...asked, limit: mostRuns })
+  const listed = await listVerifiedRuns(auditor, { ...asked, limit: mostRuns }, { readsRecoveries: false })
+  const { runs, total } = listed
   const ended = runs
-    .filter((run): run is EndedRow => run.ended !== undefined && run.ended.outcome !== 'planned')
+    .filter(
+      (run): run is typeof run & EndedRow =>
+        runDurationMs(run) !== undefined && run.ended !== undefined && run.ended.outcome !== 'planned',
+    )
     .toReversed()
   const runbook = asked.runbook
-  const examined = await examine(runs.slice(0, mostVerified))
-  const changed = examined.filter((run) => run.changed === true).map(({ workflow }) => workflow)
-  const unverified = runs.length - examined.filter((run) => run.changed !== undefined).length
+  const unverified = runs.filter(({ integrity }) => integrity === 'unverified').length
   return page(runbook === undefined ? 'Durations' : `Durations of ${runbook}`, [
+    verdictHtml(listed),
     html`<form class="filter" role="search" aria-label="Filter runs">
       ${field(query, 'runbook', 'Runbook')} ${field(query, 'cluster', 'Cluster')} ${dateFields(query)}
       <div><button>Show</button></div>
     </form>`,
-    changed.length > 0 && html`<p class="bad state">The audit log was modified: ${changed.join(', ')}.</p>`,
     unverified > 0 && html`<p class="note">Not verified on this page: ${counted(unverified, 'run')}.</p>`,
     total > runs.length &&
       html`<p class="note">
@@ -47,10 +52,8 @@ export async function durationsPage({ store, examine }: RunPages, query: Query):
 }
 
 const mostRuns = 200
-/** The maximum number of runs to verify. Matches the page size of the run list. */
-const mostVerified = 50
 
-const msOf = ({ ended }: EndedRow): number => Math.max(0, ended.endedMs - ended.startedMs)
+const msOf = (run: EndedRow): number => runDurationMs(run) ?? 0
 
 /** Returns the smallest value that is greater than or equal to the fraction `part` of all values. */
 function quantile(values: readonly number[], part: number): number {

@@ -3,8 +3,13 @@ import { recoveryInShort } from '../../views/recovery.ts'
 import { htmlTable } from '../report/document.ts'
 import { type Content, html, type Markup } from '../report/markup.ts'
 import { counted, lasted, moment } from '../report/times.ts'
-import { badge, outcomeLabel, outcomes, sealText } from '../report/words.ts'
-import type { ListedRun } from '../report/listed.ts'
+import { truncatedWithCount } from '../report/visible.ts'
+import { badge, integrityLabels, outcomeLabel, outcomes, sealText } from '../report/words.ts'
+import { type ListedRun, listVerifiedRuns } from '../report/listed.ts'
+import { runDurationMs } from '../record/duration.ts'
+import { doubtText } from '../report/verdict.ts'
+import { isTampered } from '../verify/integrity.ts'
+import { verdictHtml } from './verdict.ts'
 import type { RunQuery } from '../record/store.ts'
 import { field, page, runPath, dateFields } from './frame.ts'
 import type { Query } from './request.ts'
@@ -12,11 +17,13 @@ import type { SiteResponse } from './response.ts'
 import type { RunPages } from './run.ts'
 
 /** Lists runs, newest first. The filter is part of the URL so that it can be bookmarked and shared. */
-export async function listPage({ store, examine }: RunPages, query: Query): Promise<SiteResponse> {
-  const { runs, total, next } = await store.runs({ ...runQuery(query), limit: runsAPage })
+export async function listPage({ auditor }: RunPages, query: Query): Promise<SiteResponse> {
+  const listed = await listVerifiedRuns(auditor, { ...runQuery(query), limit: runsAPage })
+  const { runs, total, next } = listed
   const paged = query.text('after') !== undefined
   const filtered = filters.some((name) => query.text(name) !== undefined)
   return page('Runs', [
+    verdictHtml(listed),
     filterForm(query, filtered),
     html`<p role="status">
       ${counted(total, filtered ? 'matching run' : 'run')}${paged ? ', showing older runs' : ''}
@@ -26,7 +33,7 @@ export async function listPage({ store, examine }: RunPages, query: Query): Prom
           ${filtered ? 'Change the filter to find other runs.' : 'Nothing has been recorded yet.'}
         </p>`
       : html`<form action="/compare">
-          ${htmlTable('Runs, newest first', heads, (await examine(runs)).map(row), 'cards dense')}
+          ${htmlTable('Runs, newest first', heads, runs.map(row), 'cards dense')}
           <p>
             <button>Compare two selected runs</button>
           </p>
@@ -88,22 +95,27 @@ function filterForm(query: Query, filtered: boolean): Markup {
 }
 
 function row(listed: ListedRun): Content {
-  const { run, workflow, beganMs, began, ended, hold, changed, recovery } = listed
+  const { run, workflow, beganMs, began, ended, hold, changed, recovery, integrity, doubts = [] } = listed
+  const [requester, ms] = [listed.requester ?? began, runDurationMs(listed)]
   const title = began?.title ?? began?.runbook ?? workflow
   return html`<tr>
-    <td><input type="checkbox" name="run" value="${run}" aria-label="Compare ${title}, ${workflow}" /></td>
-    <td class="w">${moment(beganMs)}</td>
+    <td>
+      ${!changed && html`<input type="checkbox" name="run" value="${run}" aria-label="Compare ${title}, ${workflow}" />`}
+    </td>
+    <td class="w">${Number.isNaN(beganMs) ? '–' : moment(beganMs)}</td>
     <th scope="row">
-      <a href="${runPath(run)}">${title}</a>
-      <div class="under mono">${workflow}</div>
+      ${run === '' ? title : html`<a href="${runPath(run)}">${title}</a>`}
+      ${title !== workflow && html`<div class="under mono">${workflow}</div>`}
+      ${began?.reason && html`<div class="under">Reason: ${truncatedWithCount(began.reason, 200)}</div>`}
+      ${doubts.slice(0, 1).map((one) => html`<div class="under bad">${doubtText(one)}</div>`)}
       ${recovery && html`<div class="under">${recoveryInShort(recovery)}</div>`}
     </th>
     <td class="name" data-of="Cluster:">${began?.cluster ?? '–'}</td>
-    <td class="name" data-of="By:">${began ? identityText(listed.requester ?? began) : '–'}</td>
-    <td>${badge(outcomeLabel(ended?.outcome ?? 'open'))}</td>
-    <td class="w" data-of="Duration:">
-      ${ended === undefined ? '–' : lasted(ended.endedMs - ended.startedMs)}
+    <td class="name" data-of="By:">${requester ? identityText(requester) : '–'}</td>
+    <td>
+      ${badge(isTampered(integrity) ? integrityLabels[integrity] : outcomeLabel(ended?.outcome ?? 'open'))}
     </td>
+    <td class="w" data-of="Duration:">${ms === undefined ? '–' : lasted(ms)}</td>
     <td data-of="Sealed:" class="${changed === true ? 'bad state' : listed.unknownKey ? 'warn state' : ''}">
       ${sealText(listed)}${hold === undefined ? '' : `, on hold: ${hold}`}
     </td>

@@ -47,7 +47,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-/** Counts the calls to the store and the runs that it has listed. */
+/** Counts the reads of a run's events, and the runs that the store has listed. */
 const work = { calls: 0, rows: 0 }
 
 const counting = (archive: Archive): Archive =>
@@ -56,8 +56,9 @@ const counting = (archive: Archive): Archive =>
       const value: unknown = target[name]
       if (typeof value !== 'function') return value
       return (...given: unknown[]) => {
-        work.calls++
+        if (name.startsWith('event')) work.calls++
         const result = value.apply(target, given)
+        if (name === 'snapshot') return result.then(counting)
         if (name === 'runs')
           result.then(
             ({ runs }: { runs: unknown[] }) => (work.rows += runs.length),
@@ -288,7 +289,7 @@ test.each(['/none', '/runs/run-a/none', '/runs/run-a/report.html/x', '/durations
 
 test('a record that cannot be read is reported', async () => {
   const message = 'The record lies on a disk that is gone: mount it.'
-  const broken = { ...store, runs: () => Promise.reject(new StoreError(message)) }
+  const broken = { ...store, snapshot: undefined, runs: () => Promise.reject(new StoreError(message)) }
   const other = await serveSite({ store: broken, port: 0, log: (line) => logged.push(line) })
   try {
     const response = await fetch(other.url)

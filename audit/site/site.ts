@@ -2,11 +2,10 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import type { UiNamespace } from '../../views/pages/run-page.ts'
 import { thrownMessage } from '../record/failure.ts'
 import type { Archive } from '../record/archive.ts'
-import { type RunRow, type Store, StoreError, type RunKind } from '../record/store.ts'
+import { DamagedEntry, type RunRow, type Store, StoreError, type RunKind } from '../record/store.ts'
 import type { VerifyOptions } from '../verify/verify.ts'
-import { verifyRun } from '../verify/verify-one.ts'
-import { examineRuns } from '../report/listed.ts'
-import { sha256 } from '../record/chain.ts'
+import { withAuditor } from '../verify/auditor.ts'
+import { tamperedRow } from '../report/listed.ts'
 import { comparePage } from './compare.ts'
 import { durationsPage } from './durations.ts'
 import { errorPage, type Frame, framed, recordLinks } from './frame.ts'
@@ -81,13 +80,12 @@ export async function readRecordPage(
   maySee: MaySee | undefined,
 ): Promise<SiteResponse> {
   if (request === undefined) return notFound
-  return pageOf(request, {
-    store: maySee ? await visiblePart(store, maySee) : store,
-    ui,
-    trust: verify,
-    verify: (run) => verifyRun(store, run, verify),
-    examine: (rows) => examineRuns(store, rows, verify),
-  })
+  const [section, name, part] = request.path
+  if (section === 'favicon.ico' && name === undefined) return { status: 204, type: 'image/x-icon', body: '' }
+  if (section === 'blobs' && name !== undefined && part === undefined) return blobFile(store, name)
+  return withAuditor({ ...store, ...(maySee && { maySee }) }, verify, (auditor) =>
+    pageOf(request, { auditor, live: store, ui, isRestricted: maySee !== undefined }),
+  )
 }
 
 export const errorResponse = (status: number, message: string): SiteFile => {
@@ -97,30 +95,33 @@ export const errorResponse = (status: number, message: string): SiteFile => {
 export const notFound = errorPage(404, 'Page not found', 'There is no page at this address.')
 
 async function pageOf({ path, query }: SiteRequest, pages: RunPages): Promise<SiteResponse> {
-  const { store } = pages
   const [section, name, part, ...more] = path
   if (more.length > 0) return notFound
   if (section === undefined || (section === 'runs' && name === undefined)) return listPage(pages, query)
-  if (section === 'blobs' && name !== undefined && part === undefined) return blobFile(store, name)
   if (section === 'runs' && name !== undefined) {
-    const row = await rowOf(store, name)
+    const row = await rowOf(pages, name)
     if (row === undefined) return noSuchRun(name)
     if (part === undefined) return showReport(pages, row, query)
     if (part === 'events') return eventsPage(pages, row, query)
-    if (part === 'bundle') return downloadBundle(store, row.run)
+    if (part === 'bundle') return downloadBundle(pages, row.run)
     return (await reportFile(pages, row.run, part)) ?? notFound
   }
   if (name !== undefined) return notFound
-  if (section === 'compare') return comparePage(pages, query, async (one) => (await rowOf(store, one))?.run)
+  if (section === 'compare') return comparePage(pages, query, async (one) => (await rowOf(pages, one))?.run)
   if (section === 'recoveries') return recoveriesPage(pages, query)
-  if (section === 'durations') return durationsPage(pages, query)
-  return section === 'favicon.ico' ? { status: 204, type: 'image/x-icon', body: '' } : notFound
+  return section === 'durations' ? durationsPage(pages, query) : notFound
 }
 
 /** Finds a run by its key or workflow ID. If several runs share the workflow ID, returns the newest. */
-async function rowOf(store: Store, name: string): Promise<RunRow | undefined> {
-  const { runs } = await store.runs({ run: name, limit: 50 })
-  return runs.find(({ run }) => run === name) ?? runs[0]
+async function rowOf({ auditor, isRestricted }: RunPages, name: string): Promise<RunRow | undefined> {
+  const { runs } = await auditor.runs({ run: name, limit: 50 })
+  const found = runs.find(({ run }) => run === name) ?? runs[0]
+  if (found) return found
+  const hidden = (await auditor.hidden()).runs.findLast(
+    (one) => one.run && [one.run, one.workflow].includes(name),
+  )
+  const isVisible = hidden && auditor.maySee(hidden) && !(isRestricted && hidden.runbook === undefined)
+  return isVisible ? tamperedRow(hidden) : undefined
 }
 
 async function blobFile(store: Store, digest: string): Promise<SiteResponse> {
@@ -131,30 +132,30 @@ async function blobFile(store: Store, digest: string): Promise<SiteResponse> {
       'Blob not found',
       'This blob is not in the audit log. `audit gc` may have removed it.',
     )
-  if (sha256(content) !== digest)
-    return errorPage(
-      409,
-      'The audit log was modified',
-      'This blob does not match its digest. Run `quorate audit verify`.',
-    )
   return { type: 'application/octet-stream', body: content, saveAs: digest }
 }
 
 const failurePage = (error: unknown): Page =>
-  error instanceof StoreError
-    ? errorPage(503, 'Cannot read the audit log', error.message)
-    : errorPage(
-        500,
-        'Internal error',
-        'This is a bug in Quorate. Please report it and include the server log.',
-      )
+  error instanceof DamagedEntry
+    ? errorPage(409, 'The audit log was modified', error.message)
+    : error instanceof StoreError
+      ? errorPage(503, 'Cannot read the audit log', error.message)
+      : errorPage(
+          500,
+          'Internal error',
+          'This is a bug in Quorate. Please report it and include the server log.',
+        )
 
 /** Returns whether the requesting user is allowed to see runs of this kind. */
 export type MaySee = (kind: RunKind) => boolean
 
-/** Restricts the store to the runs that the user is allowed to see. Every page looks up its runs through `runs`. */
+/** Restricts the store to the runs that the user is allowed to see. */
 export async function visiblePart(store: Archive, maySee: MaySee): Promise<Archive> {
   const all = await store.runKinds()
   const among = all.filter(maySee)
-  return { ...store, runs: (query) => store.runs({ ...query, among: query?.among?.filter(maySee) ?? among }) }
+  return {
+    ...store,
+    maySee,
+    runs: (query) => store.runs({ ...query, among: query?.among?.filter(maySee) ?? among }),
+  }
 }

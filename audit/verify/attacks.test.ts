@@ -363,7 +363,7 @@ describe('attacks on checkpoints', () => {
     [
       'one deleted, and the others moved up',
       'delete from checkpoints where n = 2; update checkpoints set n = n - 1 where n > 2',
-      2,
+      3,
       /Checkpoint 3: the column "n" is 2/,
     ],
     [

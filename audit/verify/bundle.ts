@@ -7,6 +7,7 @@ import { z } from 'zod'
 import { blobsOf } from '../record/columns.ts'
 import { thrownMessage } from '../record/failure.ts'
 import { type Store, StoreError } from '../record/store.ts'
+import { tamperedText, type TamperedRun } from './integrity.ts'
 import { flushDirectory } from '../../disk/durable.ts'
 
 /**
@@ -34,6 +35,10 @@ export async function bundleStream(store: Store, run: string): Promise<Readable>
   pipeline(Readable.from(bundleText(run, first.value, lines)), packed).catch(() => undefined)
   return packed
 }
+
+/** A bundle holds no columns and no other run's checkpoints, so one of a tampered run could pass verification. */
+export const noBundleText = ({ workflow, integrity }: TamperedRun): string =>
+  `${tamperedText(workflow, integrity)} A bundle might not show that, so none was written. Keep a copy of the whole log, and run \`quorate audit verify\`.`
 
 const hashed = { text: z.string(), hash: z.string() }
 

@@ -11,7 +11,7 @@ export function seal(archive: Archive, run: string, key: SealKey): Promise<Store
   return archive.addCheckpoint(run, (context) => {
     const last = context.before.findLast(({ kind }) => kind === 'sealed')
     if (context.head === undefined || last?.head === context.head.hash) return undefined
-    return nextCheckpoint(context, run, key, { kind: 'sealed' })
+    return nextCheckpoint(context, run, key, { kind: 'sealed', listing: context.listing })
   })
 }
 
@@ -23,7 +23,7 @@ export function nextCheckpoint(
   { n, prev, head, before }: CheckpointContext,
   run: string,
   key: SealKey,
-  purpose: Pick<Checkpoint, 'kind' | 'reason' | 'by'>,
+  purpose: Pick<Checkpoint, 'kind' | 'reason' | 'by' | 'listing'>,
 ): StoredCheckpoint | undefined {
   const last = before.at(-1)
   const covered =

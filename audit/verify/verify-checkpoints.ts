@@ -1,5 +1,6 @@
 import { createPublicKey, type KeyObject, verify as verifySignature } from 'node:crypto'
 import { orElse } from '../../dsl/util/attempt.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 import { link, noHash, parseCanonical } from '../record/chain.ts'
 import { fingerprint } from './seal-key.ts'
 import type { Row } from '../record/sql.ts'
@@ -28,31 +29,40 @@ export function checkpointRow({
 }
 
 /**
- * Returns a function to call with each checkpoint row, oldest first. It returns either the checkpoint or a finding.
- * With `whole`, gaps in the sequence are errors; a bundle has gaps because it only contains the checkpoints of one run.
+ * Returns a function to call with each checkpoint row, oldest first. It adds findings to `wrong`, and returns the
+ * checkpoint if its signed text can still be believed. With `whole`, gaps in the sequence are errors; a bundle has gaps
+ * because it only contains the checkpoints of one run.
  */
-export function createCheckpointReader(whole: boolean): (row: Row) => KnownCheckpoint | VerificationFinding {
+export function createCheckpointReader(
+  whole: boolean,
+  wrong: VerificationFinding[],
+  needsSignature: (row: Row) => boolean = () => true,
+): (row: Row) => KnownCheckpoint | undefined {
   const keys = new Map<string, PublicKey | undefined>()
   let before: { readonly n: number; readonly hash?: string } = { n: 0, hash: noHash }
   return (row) => {
-    const read = readCheckpoint(row, keys)
+    const read = readCheckpoint(row, keys, needsSignature(row))
     if (typeof read === 'string') {
-      before = { n: before.n + 1 }
-      return { checkpoint: before.n, message: read }
+      const { run, n } = row
+      before = { n: whole || typeof n !== 'number' ? before.n + 1 : n }
+      wrong.push({ checkpoint: before.n, ...(typeof run === 'string' && { run }), message: read })
+      return undefined
     }
     const { checkpoint, hash } = read
     const { n, prev, run, workflow } = checkpoint
     const expected = before
     before = { n, hash }
-    const wrong = (message: string): VerificationFinding => ({ checkpoint: n, run, workflow, message })
-    if (whole && n !== expected.n + 1)
-      return {
+    const add = (message: string) => void wrong.push({ checkpoint: n, run, workflow, message })
+    const copy = changedCopy(row, read)
+    if (copy !== undefined) add(copy)
+    if (whole && n > expected.n + 1)
+      wrong.push({
         checkpoint: expected.n + 1,
         message: `Checkpoint ${expected.n + 1} is missing: checkpoint ${n} follows checkpoint ${expected.n}.`,
-      }
-    if (n <= expected.n) return wrong(`Checkpoint ${n} is out of order: it follows checkpoint ${expected.n}.`)
+      })
+    if (n <= expected.n) return add(`Checkpoint ${n} is out of order: it follows checkpoint ${expected.n}.`)
     if (n === expected.n + 1 && expected.hash !== undefined && prev !== expected.hash)
-      return wrong(
+      return add(
         `Checkpoint ${n} was signed after a checkpoint with the hash ${prev}, but the previous one has ${expected.hash}.`,
       )
     return read
@@ -60,8 +70,12 @@ export function createCheckpointReader(whole: boolean): (row: Row) => KnownCheck
 }
 
 /** Checks a checkpoint in isolation, ignoring the chain. Returns an error message if it is invalid. */
-function readCheckpoint(row: Row, keys: Map<string, PublicKey | undefined>): KnownCheckpoint | string {
-  const { text, hash, signature, public_key: publicKey } = row
+function readCheckpoint(
+  row: Row,
+  keys: Map<string, PublicKey | undefined>,
+  needsSignature: boolean,
+): KnownCheckpoint | string {
+  const { text, signature, public_key: publicKey } = row
   if (typeof text !== 'string' || typeof signature !== 'string' || typeof publicKey !== 'string')
     return 'A checkpoint is missing its text, signature or key.'
   const checkpoint = parse(text)
@@ -70,18 +84,24 @@ function readCheckpoint(row: Row, keys: Map<string, PublicKey | undefined>): Kno
   if (!keys.has(publicKey)) keys.set(publicKey, keyOf(publicKey))
   const known = keys.get(publicKey)
   if (known === undefined) return `${name}: its public key is not a valid Ed25519 key.`
-  if (!isSigned(text, signature, known.key))
+  if (needsSignature && !isSigned(text, signature, known.key))
     return `${name}: its signature does not match its text and public key. One of the three was modified.`
-  const expected = link(checkpoint.prev, text)
-  if (hash !== expected) return `${name}: its hash is ${short(hash)} but should be ${expected}.`
-  for (const [column, value] of Object.entries(row)) {
-    if (['text', 'hash', 'signature', 'public_key'].includes(column)) continue
-    const signed: unknown = Object.entries(checkpoint).find(([key]) => key === column)?.[1]
-    if (signed !== value)
-      return `${name}: the column "${column}" is ${short(value)}, but the signed text has ${short(signed)}.`
-  }
-  return { checkpoint, hash, fingerprint: known.fingerprint }
+  return { checkpoint, hash: link(checkpoint.prev, text), fingerprint: known.fingerprint }
 }
+
+/** Compares the columns of a row with the signed text. */
+function changedCopy(row: Row, { checkpoint, hash }: KnownCheckpoint): string | undefined {
+  const name = `Checkpoint ${checkpoint.n}`
+  if (row['hash'] !== hash) return `${name}: its hash is ${short(row['hash'])} but should be ${hash}.`
+  const signed = recordOf(checkpoint)
+  const column = Object.keys(row).find((one) => !ownColumns.has(one) && row[one] !== signed[one])
+  return (
+    column &&
+    `${name}: the column "${column}" is ${short(row[column])}, but the signed text has ${short(signed[column])}.`
+  )
+}
+
+const ownColumns: ReadonlySet<string> = new Set(['text', 'hash', 'signature', 'public_key'])
 
 function parse(text: string): Checkpoint | undefined {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- checked below
@@ -92,7 +112,9 @@ function parse(text: string): Checkpoint | undefined {
     Number.isSafeInteger(n) &&
     Number.isSafeInteger(seq) &&
     checkpointKinds.includes(kind) &&
-    [run, workflow, head, prev, at].every((part) => typeof part === 'string')
+    [run, workflow, head, prev, at, ...Object.values(recordOf(checkpoint.listing))].every(
+      (part) => typeof part === 'string',
+    )
   return isValid ? checkpoint : undefined
 }
 

@@ -1,9 +1,11 @@
+import { orElse } from '../../dsl/util/attempt.ts'
 import type { RawRecord } from '../record/archive.ts'
 import { link, noHash, parseCanonical } from '../record/chain.ts'
 import { blobsOf, columnsOf } from '../record/columns.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { eventNames } from '../record/events-page.ts'
 import type { Row } from '../record/sql.ts'
+import { isRecord } from '../../dsl/util/json.ts'
 import { blobContent } from '../record/sql-store.ts'
 import type { Checkpoint, VerificationFinding } from '../record/store.ts'
 import { type Incomplete, missingStepFinder } from './missing-steps.ts'
@@ -35,6 +37,8 @@ export async function checkRun(
   const ids = new Set<string>()
   const used = new Set<string>()
   const finder = missingStepFinder()
+  const sealed = checkpoints.findLast(({ kind }) => kind === 'sealed')?.seq ?? Infinity
+  const names = new Set<string>()
   let prev = noHash
   let seq = 0
   let workflow: string | undefined
@@ -56,16 +60,21 @@ export async function checkRun(
       return found(
         `${name}: its hash is ${short(hash)} but should be ${expected}. This event or the previous one was modified, or an event between them was deleted.`,
       )
+    const digests = orElse(() => columnsOf(event) && blobsOf(event))
+    if (digests === undefined) return found(`${name}: its data is invalid.`)
     const column = 'seq' in row ? changedColumn(row, event) : undefined
     if (column !== undefined) return found(`${name}: ${column}`)
     if (ids.has(event.id)) return found(`${name}: an earlier event has the same ID.`)
     ids.add(event.id)
+    if (seq > sealed && happenOnce.has(event.name) && names.has(event.name))
+      return found(`${name}: a second ${event.name} event was added after the run was sealed.`)
+    names.add(event.name)
     const checkpoint = signed.get(seq)
     if (checkpoint !== undefined && checkpoint.head !== hash)
       return found(
         `The events up to ${seq} were rewritten: checkpoint ${checkpoint.n} has the hash ${checkpoint.head}, but the event has ${expected}.`,
       )
-    for (const digest of blobsOf(event)) {
+    for (const digest of digests) {
       used.add(digest)
       if (!blobs.has(digest)) return found(`${name}: the blob ${digest} is missing.`)
       if (blobs.get(digest) === false) return found(`${name}: the blob ${digest} does not match its digest.`)
@@ -75,9 +84,12 @@ export async function checkRun(
     prev = expected
   }
   const wrong = await checkEnd(record, run, seq, checkpoints, used)
-  const incomplete = await finder.incomplete((digest) => readBlob(record, run, digest))
+  const incomplete = wrong ? undefined : await finder.incomplete((digest) => readBlob(record, run, digest))
   return { events: seq, ended, workflow, incomplete, wrong: wrong && { run, workflow, ...wrong } }
 }
+
+/** Workers write these with a fixed ID, so a run never gets a second one. */
+const happenOnce: ReadonlySet<string> = new Set(['run.began', 'run.admitted', 'run.ended', 'history.copied'])
 
 async function readBlob(record: RawRecord, run: string, digest: string): Promise<Uint8Array | undefined> {
   for await (const row of record.blobRows(run)) if (row['sha256'] === digest) return blobContent(row)
@@ -111,7 +123,7 @@ function parse(text: string): AuditEvent | undefined {
     Number.isSafeInteger(event.seq) &&
     [event.run, event.workflow, event.id, event.at].every((part) => typeof part === 'string') &&
     eventNames.includes(event.name) &&
-    typeof event.data === 'object'
+    isRecord(event.data)
   return isValid ? event : undefined
 }
 

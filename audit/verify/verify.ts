@@ -1,6 +1,7 @@
 import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Anchor } from './anchor-line.ts'
 import type { RawRecord } from '../record/archive.ts'
+import type { StoredListing } from '../record/listing.ts'
 import { sha256 } from '../record/chain.ts'
 import { incompleteText } from './missing-steps.ts'
 import { fingerprint } from './seal-key.ts'
@@ -36,17 +37,27 @@ async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promis
   const known = await readCheckpoints(record, wrong)
   const signers = checkSigners(known, options, findings)
   const anchored = checkAnchors(known, options.anchors ?? [], record.run, findings)
+  const lost = lostCheckpoints(known, wrong).at(-1)
   const byRun = new Map<string, Checkpoint[]>()
   for (const { checkpoint } of known)
     byRun.set(checkpoint.run, [...(byRun.get(checkpoint.run) ?? []), checkpoint])
   for (const checkpoints of byRun.values()) wrong.push(...removedWhileHeld(checkpoints))
   const blobs = await checkBlobs(record)
+  const listings = await record.listings?.()
+  const workflows = new Map(known.map(({ checkpoint }) => [checkpoint.run, checkpoint.workflow]))
   let events = 0
   const check = async (run: string, checkpoints: readonly Checkpoint[]): Promise<void> => {
     const found = await checkRun(record, run, checkpoints, blobs)
     events += found.events
-    if (found.wrong === undefined) notes.push(...notesOn(run, found, checkpoints))
-    else wrong.push(found.wrong)
+    const workflow = found.workflow ?? found.wrong?.workflow ?? listings?.get(run)?.workflow
+    if (workflow !== undefined && !workflows.has(run)) workflows.set(run, workflow)
+    if (found.wrong === undefined) {
+      const own = notesOn(run, found, checkpoints)
+      const unsealed = lostSeal(own, lost)
+      notes.push(...(unsealed.length > 0 ? [] : own))
+      wrong.push(...unsealed)
+      if (listings) wrong.push(...damagedIndex(lastSeal(checkpoints), found.events, listings))
+    } else wrong.push(found.wrong)
     if (found.incomplete)
       notes.push({
         run,
@@ -60,22 +71,73 @@ async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promis
   for (const [digest, valid] of blobs)
     if (!valid) wrong.push({ message: `The blob ${digest} does not match its digest.` })
   const ok = wrong.length === 0 && signers.every(({ trusted }) => trusted)
-  return { ok, events, checkpoints: known.length, signers, anchored, wrong, notes }
+  // An event can claim any ID, so the one that a checkpoint signs comes first.
+  const named = wrong.map((one) =>
+    one.run === undefined
+      ? one
+      : Object.assign({}, one, { workflow: workflows.get(one.run) ?? one.workflow }),
+  )
+  return { ok, events, checkpoints: known.length, signers, anchored, wrong: named, notes }
+}
+
+/** Returns the checkpoints that are missing or invalid, in order, each with a time before which it was written. */
+export function lostCheckpoints(known: readonly KnownCheckpoint[], wrong: readonly VerificationFinding[]) {
+  const numbers = new Set(known.map(({ checkpoint }) => checkpoint.n))
+  return wrong
+    .flatMap(({ checkpoint: n = 0, run }) => {
+      if (numbers.has(n)) return []
+      const next = known.find(({ checkpoint }) => checkpoint.n > n)
+      return { n, run, untilMs: next ? Date.parse(next.checkpoint.at) : Infinity }
+    })
+    .toSorted((a, b) => a.n - b.n)
+}
+
+/** A finished run without a seal is not just waiting for one if a checkpoint is lost. `notes` are those on the run. */
+export const lostSeal = (
+  notes: readonly VerificationFinding[],
+  lost: { readonly n: number } | undefined,
+): VerificationFinding[] =>
+  notes.flatMap(({ unsealed, run = '', workflow }) =>
+    lost && unsealed === 'finished'
+      ? {
+          run,
+          workflow,
+          message: `The run has finished but has no seal, and checkpoint ${lost.n} is missing or invalid.`,
+        }
+      : [],
+  )
+
+const lastSeal = (checkpoints: readonly Checkpoint[]) => checkpoints.findLast(({ kind }) => kind === 'sealed')
+
+/** Checks that lists can find a run whose `events` are intact. */
+export function damagedIndex(
+  seal: Checkpoint | undefined,
+  events: number,
+  listings: ReadonlyMap<string, StoredListing>,
+): VerificationFinding[] {
+  if (seal?.listing === undefined || seal.seq !== events) return []
+  const { n, run, workflow, listing } = seal
+  const message = `The indexes do not have the run as checkpoint ${n} signed it, so lists can miss it.`
+  return listings.get(run)?.digest === listing.digest ? [] : [{ run, workflow, message }]
 }
 
 /** Returns the valid checkpoints and adds a finding to `wrong` for each invalid one. */
 async function readCheckpoints(record: RawRecord, wrong: VerificationFinding[]): Promise<KnownCheckpoint[]> {
-  const readNext = createCheckpointReader(record.run === undefined)
+  const readNext = createCheckpointReader(record.run === undefined, wrong)
   const known: KnownCheckpoint[] = []
   for await (const row of record.checkpointRows()) {
     const read = readNext(row)
-    if ('message' in read) wrong.push(read)
-    else known.push(read)
+    if (read) known.push(read)
   }
   return known
 }
 
-function checkSigners(known: readonly KnownCheckpoint[], options: VerifyOptions, findings: FindingLists) {
+/** Returns the keys of the checkpoints, and adds a finding for each that is not trusted. */
+export function checkSigners(
+  known: readonly KnownCheckpoint[],
+  options: VerifyOptions,
+  findings: FindingLists,
+) {
   const { trusted, isInstalled } = options
   const accepted = new Set(trusted?.map((key) => fingerprint(key)))
   const first = new Map<string, KnownCheckpoint>()
@@ -127,7 +189,7 @@ function notesOn(
     const message = `The run was removed on ${at.slice(0, 10)} by ${by}: ${reason}.`
     return [{ run, workflow, checkpoint: n, message }]
   }
-  const sealed = checkpoints.findLast(({ kind }) => kind === 'sealed')?.seq ?? 0
+  const sealed = lastSeal(checkpoints)?.seq ?? 0
   if (sealed >= events) return []
   const message =
     sealed > 0
@@ -135,5 +197,13 @@ function notesOn(
       : ended
         ? 'The run has finished but is not sealed yet. Until it is, missing events at the end cannot be detected.'
         : 'The run has not finished and is not sealed yet.'
-  return [{ run, workflow, seq: sealed + 1, message }]
+  return [
+    {
+      run,
+      workflow,
+      seq: sealed + 1,
+      unsealed: sealed > 0 ? 'late' : ended ? 'finished' : 'active',
+      message,
+    },
+  ]
 }

@@ -8,7 +8,7 @@ import { type Command, exitCodes, type Invocation, NotInAuditLog, UsageError } f
 import { withConnection } from '../connection.ts'
 import { withInterrupt } from '../interrupt.ts'
 import { findRecorded, recordFlag, withRecord } from '../record.ts'
-import { checkRunWithTrust, installedTrust, reportChecked } from '../trust.ts'
+import { checkedOf, installedTrust, reportChecked } from '../trust.ts'
 
 export const logs: Command = {
   name: 'logs',
@@ -29,10 +29,13 @@ Only the variables need Temporal and a worker. --json prints one object per line
   run: (invocation) =>
     withRecord(invocation, async (store) => {
       const row = await findStarted(store, invocation)
+      const { withAuditor } = await import('../../audit/verify/auditor.ts')
+      const trust = installedTrust(invocation)
+      const verification = await withAuditor(store, trust, (auditor) => auditor.verify(row.run))
+      const code = reportChecked(invocation, trust, checkedOf(row.workflow, verification))
       if (!(await printLog(store, row, invocation))) return exitCodes.interrupted
       if (invocation.flags.on('values')) await printVariables(row, invocation)
-      const trust = installedTrust(invocation)
-      return reportChecked(invocation, trust, await checkRunWithTrust(store, row.run, trust))
+      return code
     }),
 }
 

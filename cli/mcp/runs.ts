@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { typed } from '../../activities/host/ssh/quote.ts'
-import { hasUnknownKey } from '../../audit/record/store.ts'
-import { readReport, summaryOnly } from '../../audit/report/build.ts'
-import { verifyRun } from '../../audit/verify/verify-one.ts'
+import { summaryOnly } from '../../audit/report/build.ts'
+import { readVerifiedReport } from '../../audit/report/verified.ts'
+import { withAuditor } from '../../audit/verify/auditor.ts'
+import { isTampered } from '../../audit/verify/integrity.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { NoSuchRun } from '../../client/errors.ts'
 import { planMade } from '../../client/plan-run.ts'
@@ -141,19 +142,25 @@ function proposalOf(access: AssistantAccess, id: string, plan: Plan): ToolAnswer
 export const reportOf = (access: AssistantAccess, id: string): Promise<ToolAnswer> =>
   access.withStore(async (store) => {
     const { run } = await findRecorded(store, id)
-    const report = await readReport(store, run, { limits: summaryOnly })
+    const report = await withAuditor(store, access.trust, (auditor) =>
+      readVerifiedReport(auditor, run, summaryOnly),
+    )
     if (!report) throw new NoSuchRun('The audit log has no events for this run.')
+    const { integrity, doubts } = report
+    if (isTampered(integrity))
+      return { auditLogIntact: false, integrity, untrusted: { id: report.answer.workflow } }
     const { answer, recovery, restored, troubles, decisions, guards } = report
     const { runbook, outcome, reason, inputs, outputs, message, lost } = answer
-    const verification = await verifyRun(store, run, access.trust)
     const shows = access.showsText(runbook)
     const texts = { reason, inputs, message, lost, outputs, recovery, restored, troubles, decisions, guards }
     return {
-      auditLogIntact: hasUnknownKey(verification) ? null : verification.ok,
+      auditLogIntact: integrity === 'unknown-key' ? null : true,
+      integrity,
       incomplete: report.incomplete !== undefined,
       ...(!shows && { withheld }),
       untrusted: {
         id: answer.workflow,
+        doubts,
         runbook,
         cluster: answer.cluster,
         by: answer.by,

@@ -200,7 +200,10 @@ export const tools = {
     async (asked, open) => {
       const access = await open()
       if (asked.cluster) clusterOf(access, asked.cluster)
-      return { untrusted: await access.withStore((store) => listRecoveries(store, defined(asked))) }
+      const listed = await access.withStore((store) => listRecoveries(store, defined(asked), access.trust))
+      // The texts of a custom runbook can contain the values of keys.
+      const recoveries = listed.recoveries.map(({ summary: _summary, reason: _reason, ...row }) => row)
+      return { untrusted: { ...listed, recoveries } }
     },
   ),
 

@@ -1,3 +1,4 @@
+import { runDurationMs } from '../../audit/record/duration.ts'
 import type { RunRow } from '../../audit/record/store.ts'
 import { packageVersion } from '../../activities/common/package-root.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
@@ -182,11 +183,12 @@ export async function createWorkerMetrics() {
   }
 
   return {
-    runEnded({ began, ended }: RunRow): void {
+    runEnded(run: RunRow): void {
+      const [{ began, ended }, ms] = [run, runDurationMs(run)]
       if (ended === undefined || ended.outcome === 'planned') return
       const runbook = runbookLabel(began?.runbook ?? 'unknown')
       runsEnded.inc({ runbook, outcome: ended.outcome })
-      runTime.observe({ runbook }, (ended.endedMs - ended.startedMs) / 1000)
+      if (ms !== undefined) runTime.observe({ runbook }, ms / 1000)
     },
     step(action: string, outcome: string, ms: number): void {
       steps.inc({ action, outcome })

@@ -2,6 +2,7 @@ import { activityInfo } from '@temporalio/activity'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import { eventHeader, programBlob, runBegan, evidenceEvent } from '../../audit/record/from-run.ts'
 import type { Admission } from '../admission/admit.ts'
+import type { Starter } from '../admission/identify.ts'
 import type { EvidenceRequest, LoadedRun, LoadRequest, PlanPin } from '../../workflows/contract/run-api.ts'
 import type { WorkerParts } from '../parts.ts'
 
@@ -31,6 +32,26 @@ export async function recordBeginning(
     if (events.length > 0) throw error
   }
   return loaded
+}
+
+/**
+ * Records who signed a start that is refused, which Temporal's history cannot prove. Errors are ignored, because the
+ * refusal is also collected from the history.
+ */
+export async function recordRefusedStart(
+  { by, signer, kind }: Starter,
+  { run, runbook, inputs, reason }: Pick<LoadRequest, 'run' | 'runbook' | 'inputs' | 'reason'>,
+  { record }: { readonly record: RecordPort },
+): Promise<void> {
+  if (signer === undefined) return
+  const data = {
+    runbook: activityInfo().workflowType ?? runbook,
+    inputs: kind === 'plan' ? { runbook, inputs } : inputs,
+    ...{ by, signer, ...(reason && { reason }) },
+  }
+  await record
+    .append([{ ...eventHeader(run, 'run.refused'), name: 'run.refused', data }])
+    .catch(() => undefined)
 }
 
 /** Records the plan that a run without a cluster is executing. */

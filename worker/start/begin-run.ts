@@ -30,7 +30,7 @@ import { watchSpecOf } from './watch-spec.ts'
 import { isDisruptive, addHooks } from './load-hooks.ts'
 import { loadFleet } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
-import { recordBeginning, recordPlan } from '../record/put-on-record.ts'
+import { recordBeginning, recordPlan, recordRefusedStart } from '../record/put-on-record.ts'
 import { own } from '../../dsl/util/json.ts'
 import type { WorkerParts } from '../parts.ts'
 import { isSchedule, schedulePrefix } from '../../dsl/policy/signed.ts'
@@ -40,6 +40,19 @@ import { ScheduleNotFoundError } from '@temporalio/client'
 export async function beginRun(request: LoadRequest, parts: WorkerParts): Promise<LoadedRun> {
   if (isFromCatalogue(request.run.id)) await renewLinks(parts)
   const starter = await identify(parts.authority, await parts.policy(), request)
+  try {
+    return await admitAndRecord(request, starter, parts)
+  } catch (error) {
+    if (error instanceof InputError) await recordRefusedStart(starter, request, parts.environment)
+    throw error
+  }
+}
+
+async function admitAndRecord(
+  request: LoadRequest,
+  starter: Starter,
+  parts: WorkerParts,
+): Promise<LoadedRun> {
   const inventory = await parts.environment.inventory()
   const run = await prepareRun(request, starter, inventory, parts)
   const pin = run.plan ?? request.plan

@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Archive } from '../../../audit/record/archive.ts'
-import type { Checkpoint } from '../../../audit/record/store.ts'
+import { readableEvents } from '../../../audit/record/readable.ts'
+import type { Checkpoint, VerificationFinding } from '../../../audit/record/store.ts'
 import { type Command, UsageError, exitCodes } from '../../command.ts'
 import { recordFlag, withRecord } from '../../record.ts'
-import { checkRunWithTrust, installedTrust, reportChecked } from '../../trust.ts'
+import { type CheckedRuns, checkedOf, installedTrust, reportChecked } from '../../trust.ts'
 
 export const exportCommand: Command = {
   name: 'audit export',
@@ -13,7 +14,7 @@ export const exportCommand: Command = {
 To resume later, pass the number "n" of the last checkpoint you received as --after. No events are repeated or skipped.
 A run is printed once it is sealed, a few seconds after it finishes.
 To write a single run to a file, use \`quorate audit report --format bundle\`.
-Runs that were tampered with are reported on stderr, and the exit code is 1.`,
+Each line of a run that was tampered with has "modified": true. Tampering is also reported on stderr, and the exit code is 1.`,
   flags: {
     after: { value: 'N', help: 'resume after this checkpoint' },
     follow: { help: 'keep printing runs as they finish, until Ctrl-C' },
@@ -22,27 +23,47 @@ Runs that were tampered with are reported on stderr, and the exit code is 1.`,
   run: (invocation) =>
     withRecord(invocation, async (store) => {
       const { flags, terminal } = invocation
-      let after = Number(flags.text('after') ?? 0)
+      const after = Number(flags.text('after') ?? 0)
       if (!Number.isInteger(after) || after < 0)
         throw new UsageError('--after requires a checkpoint number, such as 12.')
       const trust = installedTrust(invocation)
-      let changed = false
-      let isKeyReported = false
+      const { createCheckpointReader } = await import('../../../audit/verify/verify-checkpoints.ts')
+      const { verifyRun } = await import('../../../audit/verify/verify-one.ts')
+      const wrong: VerificationFinding[] = []
+      // The last event of each run that an earlier checkpoint sealed.
+      const covered = new Map<string, number>()
+      const readNext = createCheckpointReader(true, wrong, (row) => Number(row['n']) > after)
+      let [changed, isKeyReported] = [false, false]
+      let last: number | undefined
+      const tell = (checked: CheckedRuns): void => {
+        const hasUnknownKey = checked.hasUnknownKey && !isKeyReported
+        isKeyReported ||= hasUnknownKey
+        if (reportChecked(invocation, trust, { ...checked, hasUnknownKey }) !== exitCodes.done) changed = true
+      }
       for (;;) {
-        // The last event of each run that an earlier checkpoint sealed.
-        const covered = new Map<string, number>()
-        for await (const { checkpoint, text, hash, signature } of store.checkpoints()) {
-          const { n, run, seq } = checkpoint
+        for await (const row of store.checkpointRows(undefined, last)) {
+          last = Number(row['n'])
+          const { checkpoint, hash } = readNext(row) ?? {}
+          const findings = wrong.splice(0).filter(({ checkpoint: n = Infinity }) => n > after)
+          tell({
+            wrong: findings.map(({ run, workflow = run, message }) =>
+              workflow ? `${workflow}: ${message}` : message,
+            ),
+            hasUnknownKey: false,
+          })
+          if (checkpoint === undefined) continue
+          const { n, run, workflow, seq } = checkpoint
           const from = covered.get(run) ?? 0
           covered.set(run, Math.max(from, seq))
           if (n <= after) continue
-          for await (const line of eventLines(store, checkpoint, from)) terminal.out(line)
-          terminal.out(`{"checkpoint":${text},"hash":"${hash}","signature":"${signature}"}`)
-          after = n
-          const checked = await checkRunWithTrust(store, run, trust)
-          if (checked.hasUnknownKey && isKeyReported) continue
-          isKeyReported ||= checked.hasUnknownKey
-          if (reportChecked(invocation, trust, checked) !== exitCodes.done) changed = true
+          const checked = checkedOf(workflow, await verifyRun(store, run, trust))
+          tell(checked)
+          const isModified = checked.wrong.length > 0 || findings.some((one) => one.run === run)
+          const flag = isModified ? ',"modified":true' : ''
+          for await (const line of eventLines(store, checkpoint, from, flag)) terminal.out(line)
+          terminal.out(
+            `{"checkpoint":${String(row['text'])},"hash":"${hash}","signature":${JSON.stringify(row['signature'])}${flag}}`,
+          )
         }
         if (!flags.on('follow')) return changed ? exitCodes.failed : exitCodes.done
         await sleep(FOLLOW_MS)
@@ -53,10 +74,15 @@ Runs that were tampered with are reported on stderr, and the exit code is 1.`,
 const FOLLOW_MS = 2000
 
 /** Yields the events after `from` that a checkpoint seals. */
-async function* eventLines(store: Archive, { run, seq }: Checkpoint, from: number): AsyncGenerator<string> {
-  for await (const { event, text, hash } of store.events(run)) {
-    if (event.seq <= from) continue
-    if (event.seq > seq) return
-    yield `${text.slice(0, -1)},"hash":"${hash}"}`
+async function* eventLines(
+  store: Archive,
+  { run, seq }: Checkpoint,
+  from: number,
+  flag: string,
+): AsyncGenerator<string> {
+  for await (const { event, text, hash } of readableEvents(store, run)) {
+    if (event.seq <= from || event.seq > seq) continue
+    // Forged text can span several lines.
+    yield `${(flag ? JSON.stringify(event) : text).slice(0, -1)},"hash":${JSON.stringify(hash)}${flag}}`
   }
 }

@@ -1,12 +1,17 @@
 import { identityText } from '../../../dsl/policy/person.ts'
 import { outcomeLabel, outcomes, sealText } from '../../../audit/report/words.ts'
-import type { ListedRun } from '../../../audit/report/listed.ts'
+import type { ListedRun, ListVerdict } from '../../../audit/report/listed.ts'
+import type { DoubtfulSource } from '../../../audit/report/model.ts'
+import { runDurationMs } from '../../../audit/record/duration.ts'
+import { isTampered } from '../../../audit/verify/integrity.ts'
+import { filled, shortened } from '../../../dsl/util/text.ts'
+import { plainLine } from '../../view/terminal.ts'
 import type { RunQuery } from '../../../audit/record/store.ts'
 import { elapsed, momentText } from '../../../dsl/util/duration.ts'
 import { type Command, type Flags, unknownName, type Invocation, UsageError } from '../../command.ts'
 import { limitOf, parseTimeFlag } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
-import { type CheckedRuns, installedTrust, reportChecked } from '../../trust.ts'
+import { type AuditTrust, installedTrust, reportChecked } from '../../trust.ts'
 import { availableWidth, table } from '../../view/table.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 
@@ -46,46 +51,63 @@ export const list: Command = {
       if (flags.on('recoveries'))
         return printRecoveries(store, { ...query, limit: limitOf(flags, 1000) }, invocation)
       if (flags.on('csv')) throw new UsageError('--csv requires --recoveries.')
-      const { runs: rows, total } = await store.runs({ ...query, limit: limitOf(flags, 20) })
-      const { examineRuns } = await import('../../../audit/report/listed.ts')
+      const { listVerifiedRuns } = await import('../../../audit/report/listed.ts')
+      const { withAuditor } = await import('../../../audit/verify/auditor.ts')
       const trust = installedTrust(invocation)
-      const runs = await examineRuns(store, rows, trust)
-      if (flags.on('json')) terminal.out(JSON.stringify({ total, runs }, null, 2))
+      const { next: _next, ...listed } = await withAuditor(store, trust, (auditor) =>
+        listVerifiedRuns(auditor, { ...query, limit: limitOf(flags, 20) }),
+      )
+      const { runs, total } = listed
+      const code = await reportVerdict(invocation, trust, listed, runs)
+      if (flags.on('json')) terminal.out(JSON.stringify(listed, null, 2))
       else if (total === 0) terminal.out('No matching runs in the audit log.')
       else {
         terminal.out(await listText(runs, availableWidth(terminal)))
         if (total > runs.length)
           terminal.err(`${total - runs.length} more not shown. Raise --limit or add filters.`)
       }
-      return reportChecked(
-        invocation,
-        trust,
-        checkedOf(
-          runs.filter(({ changed }) => changed),
-          runs,
-        ),
-      )
+      return code
     }),
 }
 
-type Listed = readonly { readonly workflow: string; readonly unknownKey?: boolean | null }[]
-
-function checkedOf(modified: Listed, all: Listed): CheckedRuns {
-  const names = modified.map(({ workflow }) => workflow).join(', ')
-  return {
-    wrong: names === '' ? [] : [`the audit log was modified for ${names}. Run \`quorate audit verify\`.`],
-    hasUnknownKey: all.some(({ unknownKey }) => unknownKey),
-  }
+/** Prints what is wrong with the audit log, before the list, and returns the exit code. */
+async function reportVerdict(
+  invocation: Invocation,
+  trust: AuditTrust,
+  verdict: ListVerdict,
+  rows: readonly { readonly doubts?: readonly DoubtfulSource[] | undefined }[],
+) {
+  const { tamperedLines, uncheckedText, verifyAdvice } = await import('../../../audit/report/verdict.ts')
+  const sources = rows.flatMap(({ doubts = [] }) => doubts).filter(({ integrity }) => isTampered(integrity))
+  const tampered = [
+    ...new Map([...verdict.tampered, ...sources].map((one) => [one.run || one.workflow, one])).values(),
+  ]
+  const wrong = tamperedLines({ tampered })
+  const code = reportChecked(invocation, trust, { wrong, hasUnknownKey: verdict.hasUnknownKey })
+  for (const line of filled([wrong.length > 0 ? verifyAdvice : '', uncheckedText(verdict) || '']))
+    invocation.terminal.err(line)
+  return code
 }
+
+/** Adds lines below the rows of a table. */
+const withLinesBelow = (text: string, below: readonly (readonly string[])[]): string =>
+  text
+    .split('\n')
+    .flatMap((line, at) => [line].concat(filled(below[at - 1] ?? []).map((one) => `  ${plainLine(one)}`)))
+    .join('\n')
+
+const reasonLine = (reason = ''): string => reason && `Reason: ${shortened(reason, 200)}`
 
 async function printRecoveries(store: Archive, query: RunQuery, invocation: Invocation) {
   const { flags, terminal } = invocation
   const { listRecoveries } = await import('../../../audit/report/recoveries.ts')
   const { recoveriesCsv } = await import('../../../audit/report/recoveries-csv.ts')
-  const { approverCell, flagsOf, kindNames, lossCell, outageCell } =
+  const { approverCell, flagsOf, kindNames, lossCell, outageCell, outcomeCell } =
     await import('../../../audit/report/recovery-row.ts')
   const trust = installedTrust(invocation)
   const listed = await listRecoveries(store, query, trust)
+  const code = await reportVerdict(invocation, trust, listed, listed.recoveries)
+  const below = listed.recoveries.map(({ summary, reason }) => [shortened(summary, 300), reasonLine(reason)])
   const heads = ['START', 'CLUSTER', 'KIND', 'FLAGS', 'OUTAGE', 'LOST', 'STATE', 'BY', 'APPROVER', 'RUN']
   const rows = listed.recoveries.map((row) => [
     row.began,
@@ -96,7 +118,7 @@ async function printRecoveries(store: Archive, query: RunQuery, invocation: Invo
       .join(', '),
     outageCell(row),
     lossCell(row),
-    outcomeLabel(row.outcome).word,
+    outcomeCell(row).word,
     row.requester,
     approverCell(row),
     row.workflow,
@@ -105,16 +127,13 @@ async function printRecoveries(store: Archive, query: RunQuery, invocation: Invo
   else if (flags.on('csv')) terminal.write(recoveriesCsv(listed.recoveries))
   // A shortened cell could hide a flag.
   else
-    terminal.out(rows.length > 0 ? table(heads, rows, Infinity) : 'No matching recoveries in the audit log.')
+    terminal.out(
+      rows.length > 0
+        ? withLinesBelow(table(heads, rows, Infinity), below)
+        : 'No matching recoveries in the audit log.',
+    )
   if (!listed.isComplete) terminal.err('More results are available. Raise --limit or add filters.')
-  return reportChecked(
-    invocation,
-    trust,
-    checkedOf(
-      listed.recoveries.filter(({ modified }) => modified),
-      listed.recoveries,
-    ),
-  )
+  return code
 }
 
 function queryOf(flags: Flags): RunQuery {
@@ -130,28 +149,30 @@ function queryOf(flags: Flags): RunQuery {
   }
 }
 
-/** Formats the table of runs. A recovery's summary is printed below its row. */
+/** Formats the table of runs. A run's reason and a recovery's figures are printed below its row. */
 async function listText(runs: readonly ListedRun[], columns: number): Promise<string> {
   const { recoveryInShort } = await import('../../../views/recovery.ts')
   const heads = ['RUN', 'CLUSTER', 'STATE', 'START', 'TOOK', 'BY', 'SEALED']
-  return table(heads, runs.map(rowOf), columns)
-    .split('\n')
-    .flatMap((line, at) => {
-      const recovery = runs[at - 1]?.recovery
-      return recovery ? [line, `  ${recoveryInShort(recovery)}`] : [line]
-    })
-    .join('\n')
+  const { doubtText } = await import('../../../audit/report/verdict.ts')
+  const below = runs.map(({ began, recovery, doubts = [] }) => [
+    ...doubts.slice(0, 1).map(doubtText),
+    recovery ? recoveryInShort(recovery) : '',
+    reasonLine(began?.reason),
+  ])
+  return withLinesBelow(table(heads, runs.map(rowOf), columns), below)
 }
 
 function rowOf(run: ListedRun): readonly string[] {
-  const { workflow, began, ended, beganMs, hold } = run
+  const { workflow, began, ended, beganMs, hold, integrity, requester = began } = run
+  const ms = runDurationMs(run)
   return [
     workflow,
     began?.cluster ?? '',
-    ended === undefined ? 'open' : outcomeLabel(ended.outcome).word,
-    momentText(beganMs),
-    ended === undefined ? '' : elapsed(ended.endedMs - ended.startedMs),
-    began ? identityText(run.requester ?? began) : '',
+    // A narrow terminal cuts off the last column.
+    isTampered(integrity) ? integrity.toUpperCase() : ended ? outcomeLabel(ended.outcome).word : 'open',
+    Number.isNaN(beganMs) ? '' : momentText(beganMs),
+    ms === undefined ? '' : elapsed(ms),
+    requester ? identityText(requester) : '',
     `${sealText(run)}${hold === undefined ? '' : ', held'}`,
   ]
 }

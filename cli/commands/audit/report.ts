@@ -3,9 +3,9 @@ import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
 import { type Command, unknownName, NotInAuditLog, UsageError } from '../../command.ts'
 import { findRecorded, recordFlag, withRecord } from '../../record.ts'
-import { checkedOf, checkRunWithTrust, reportChecked } from '../../trust.ts'
+import { checkedOf, reportChecked } from '../../trust.ts'
 import { trustFlags, readTrust } from './verify.ts'
-import type { Terminal } from '../../view/terminal.ts'
+import { plainLine, type Terminal } from '../../view/terminal.ts'
 import { overwriteFile } from '../../../disk/durable.ts'
 
 const formats = ['html', 'md', 'json', 'bundle'] as const
@@ -32,18 +32,29 @@ to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1
     if (format === undefined) throw unknownName('format', asked, formats)
     const trust = await readTrust(invocation)
     return withRecord(invocation, async (store) => {
-      const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
-      if (format === 'bundle') {
-        await bundle(store, run, flags.text('out') ?? fileOf(workflow, 'quorate-audit'), terminal)
-        return reportChecked(invocation, trust, await checkRunWithTrust(store, run, trust))
-      }
+      const row = await findRecorded(store, positionals[0] ?? '')
+      const { run } = row
       const { reportFormats } = await import('../../../audit/report/formats.ts')
-      const { readReport } = await import('../../../audit/report/build.ts')
-      const { verifyRun } = await import('../../../audit/verify/verify-one.ts')
-      const verification = await verifyRun(store, run, trust)
-      const { limits, write } = reportFormats[format]
-      const read = await readReport(store, run, { verification, limits })
+      const { readVerifiedReport } = await import('../../../audit/report/verified.ts')
+      const { withAuditor } = await import('../../../audit/verify/auditor.ts')
+      const { tampered, verification, read } = await withAuditor(store, trust, async (auditor) => ({
+        read:
+          format === 'bundle'
+            ? undefined
+            : await readVerifiedReport(auditor, run, reportFormats[format].limits),
+        verification: await auditor.verify(run),
+        tampered: await auditor.tampered(run),
+      }))
+      const { workflow } = tampered ?? row
+      const code = reportChecked(invocation, trust, checkedOf(workflow, verification))
+      if (format === 'bundle') {
+        const { noBundleText } = await import('../../../audit/verify/bundle.ts')
+        if (tampered) terminal.err(plainLine(noBundleText(tampered)))
+        else await bundle(store, run, flags.text('out') ?? fileOf(workflow, 'quorate-audit'), terminal)
+        return code
+      }
       if (read === undefined) throw new NotInAuditLog(`Run ${run} not found in the audit log.`)
+      const { write } = reportFormats[format]
       const text = write(read, Date.now(), { full: flags.on('full') })
       const out = flags.text('out') ?? (format === 'html' ? fileOf(workflow, 'html') : undefined)
       if (out === undefined) terminal.out(text.trimEnd())
@@ -51,7 +62,7 @@ to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1
         overwriteFile(out, text, { mode: 0o600 })
         terminal.err(`Written to ${resolve(out)}.`)
       }
-      return reportChecked(invocation, trust, checkedOf(verification))
+      return code
     })
   },
 }

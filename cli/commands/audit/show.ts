@@ -1,12 +1,17 @@
 import { recordedCallText } from '../../../audit/report/lines.ts'
 import { visible } from '../../../audit/report/visible.ts'
+import { readableEvents } from '../../../audit/record/readable.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
+import type { Auditor } from '../../../audit/verify/auditor.ts'
+import { tamperedText } from '../../../audit/verify/integrity.ts'
+import { orElse } from '../../../dsl/util/attempt.ts'
+import { filled } from '../../../dsl/util/text.ts'
 import type { AuditEvent, Output } from '../../../audit/record/event.ts'
 import { type Command, type Invocation, unknownName } from '../../command.ts'
 import { findRecorded, recordFlag, withRecord } from '../../record.ts'
-import { checkRunWithTrust, installedTrust, reportChecked } from '../../trust.ts'
+import { checkedOf, installedTrust, reportChecked } from '../../trust.ts'
 import { plainLine, styled } from '../../view/terminal.ts'
-import { outcomeLabel } from '../../../audit/report/words.ts'
+import { outcomeLabel, verificationLabel } from '../../../audit/report/words.ts'
 import { elapsed } from '../../../dsl/util/duration.ts'
 import { identityText } from '../../../dsl/policy/person.ts'
 
@@ -26,39 +31,55 @@ export const show: Command = {
   run: (invocation) =>
     withRecord(invocation, async (store) => {
       const { flags, terminal, positionals } = invocation
-      const { run } = await findRecorded(store, positionals[0] ?? '')
-      const events = eventsOf(store, run, flags.text('host'))
-      if (flags.on('json')) for await (const { text } of events) terminal.out(text)
-      else await printEvents(events, invocation).then(() => printSummary(store, run, invocation))
+      const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
+      const { withAuditor } = await import('../../../audit/verify/auditor.ts')
       const trust = installedTrust(invocation)
-      return reportChecked(invocation, trust, await checkRunWithTrust(store, run, trust))
+      return withAuditor(store, trust, async (auditor) => {
+        const tampered = await auditor.tampered(run)
+        const checked = checkedOf(tampered?.workflow ?? workflow, await auditor.verify(run))
+        const code = reportChecked(invocation, trust, checked)
+        const events = eventsOf(auditor.store, run, flags.text('host'))
+        if (flags.on('json')) for await (const { text } of events) terminal.out(text)
+        else if (tampered) {
+          const verdict = plainLine(tamperedText(tampered.workflow, tampered.integrity))
+          terminal.out(styled(`${verdict} Any event below may be forged.`, 'red', terminal.colour))
+          await printEvents(events, invocation)
+          terminal.out(`\n${styled(`${verdict} Run \`quorate audit verify\`.`, 'red', terminal.colour)}`)
+        } else await printEvents(events, invocation).then(() => printSummary(auditor, run, invocation))
+        return code
+      })
     }),
 }
 
 /** Prints the summary. It comes last so that it is visible without scrolling. */
-async function printSummary(store: Archive, run: string, { terminal, flags }: Invocation): Promise<void> {
+async function printSummary(auditor: Auditor, run: string, { terminal, flags }: Invocation): Promise<void> {
   if (flags.on('host')) return
-  const { readReport } = await import('../../../audit/report/build.ts')
+  const { readVerifiedReport } = await import('../../../audit/report/verified.ts')
+  const { tookMs } = await import('../../../audit/report/answer.ts')
+  const { doubtText } = await import('../../../audit/report/verdict.ts')
   const { incompleteText } = await import('../../../audit/verify/missing-steps.ts')
   const { recoveryHeadline } = await import('../../../views/recovery.ts')
-  const { answer, recovery, incomplete } =
-    (await readReport(store, run, { limits: { steps: 0, calls: 0 } })) ?? {}
-  if (answer === undefined) return
-  const { workflow, outcome, startedMs, endedMs, by = '' } = answer
-  const summary = `${workflow}: ${outcomeLabel(outcome).word} after ${elapsed(endedMs - startedMs)}, started by ${identityText({ ...answer, by })}.`
-  const lines = [
-    summary,
-    ...(incomplete ? [`${incompleteText(incomplete)} Its losses are unknown.`] : []),
-    ...(recovery ? [recoveryHeadline(recovery)] : []),
+  const report = await readVerifiedReport(auditor, run, { steps: 0, calls: 0 })
+  if (report === undefined) return
+  const { answer, recovery, incomplete, integrity, verification, doubts = [] } = report
+  const { workflow, outcome, by = '' } = answer
+  const ms = tookMs(answer)
+  const lines = filled([
+    integrity === 'unsealed' ? `Audit log: ${verificationLabel(verification).word}.` : '',
+    ...doubts.map(doubtText),
+    `${workflow}: ${outcomeLabel(outcome).word}${ms === undefined ? '' : ` after ${elapsed(ms)}`}, started by ${identityText({ ...answer, by })}.`,
+    answer.summary,
+    incomplete ? `${incompleteText(incomplete)} Its losses are unknown.` : '',
+    recovery ? recoveryHeadline(recovery) : '',
     `Details: quorate audit report ${workflow}`,
-  ]
+  ])
   terminal.out(['', ...lines.map((line) => plainLine(line))].join('\n'))
 }
 
 /** Throws `UsageError` if the run has no events for the host. */
 async function* eventsOf(store: Archive, run: string, host: string | undefined) {
   const hosts = new Set<string>()
-  for await (const stored of store.events(run)) {
+  for await (const stored of readableEvents(store, run)) {
     if (stored.event.host !== undefined) hosts.add(stored.event.host)
     if (host === undefined || stored.event.host === host) yield stored
   }
@@ -69,11 +90,13 @@ async function printEvents(
   events: ReturnType<typeof eventsOf>,
   { flags, terminal }: Invocation,
 ): Promise<void> {
-  const { describe } = await import('../../../audit/report/event-line.ts')
+  const { eventDescriber } = await import('../../../audit/report/event-line.ts')
+  const describe = eventDescriber()
   const begun: AuditEvent[] = []
   const print = (event: AuditEvent): void => {
     terminal.out(lineOf(event, plainLine(describe(event)), terminal.colour))
-    if (flags.on('full')) for (const line of commandLines(event)) terminal.out(`    ${line}`)
+    if (flags.on('full'))
+      for (const line of orElse(() => commandLines(event), [])) terminal.out(`    ${line}`)
   }
   for await (const { event } of events) {
     if (event.name === 'output.printed' && !flags.on('all')) continue
@@ -109,7 +132,7 @@ function isEndOf(begun: AuditEvent, event: AuditEvent): boolean {
 const stem = (id: string): string => id.slice(0, id.lastIndexOf('/'))
 
 function lineOf(event: AuditEvent, text: string, colour: boolean): string {
-  const time = styled(event.at.slice(0, 23).replace('T', ' '), 'dim', colour)
+  const time = styled(plainLine(event.at.slice(0, 23).replace('T', ' ')), 'dim', colour)
   const bad = /\.(failed|unknown|refused|overridden|bypassed|incomplete|unanswered)$/.test(event.name)
   return `${time}  ${bad ? styled(text, event.name.endsWith('failed') ? 'red' : 'yellow', colour) : text}`
 }

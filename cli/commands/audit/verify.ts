@@ -6,7 +6,7 @@ import { orElse } from '../../../dsl/util/attempt.ts'
 import { type Command, type Invocation, UsageError, exitCodes } from '../../command.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { installedTrust, keyAdvice, type AuditTrust } from '../../trust.ts'
-import { hanging } from '../../view/terminal.ts'
+import { hanging, plainLine } from '../../view/terminal.ts'
 
 /** Flags for trusted keys and anchors (copies of checkpoints stored outside the audit log). */
 export const trustFlags = {
@@ -92,7 +92,7 @@ function print(found: Verification, isUnsealed: boolean, invocation: Invocation)
   if (hasUnknownKey(found)) terminal.out(keyAdvice(invocation))
 }
 
-function sentenceOf({ workflow, seq, message }: VerificationFinding): string {
-  if (workflow === undefined) return message
-  return `${workflow}${seq === undefined ? '' : `, event ${seq}`}: ${message}`
+function sentenceOf({ run, workflow = run, seq, message }: VerificationFinding): string {
+  if (workflow === undefined) return plainLine(message)
+  return plainLine(`${workflow}${seq === undefined ? '' : `, event ${seq}`}: ${message}`)
 }
