@@ -1,4 +1,4 @@
-import { ApplicationFailure } from '@temporalio/common'
+import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
 import type { Plan, PlanRequest, PlanWorkflow } from '../workflows/contract/plan.ts'
 import { proofOf, type TemporalConnection, requireWorker } from './connection.ts'
@@ -7,7 +7,7 @@ import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { waitForResult } from '../dsl/util/temporal-result.ts'
 import { requireStartTime, type StartRequest } from './start-run.ts'
-import { defined } from '../dsl/util/json.ts'
+import { defined, type Json, mapIn } from '../dsl/util/json.ts'
 
 const planWorkflow: PlanWorkflow = 'quoratePlan'
 const planTimeoutMs = 15 * 60_000
@@ -62,6 +62,20 @@ export async function planMade({ client, ask }: TemporalConnection, id: string):
   if (type !== planWorkflow) return undefined
   if (status.name === 'RUNNING') throw new Rejected(`Plan ${id} is still being created.`)
   return ask(() => handle.result()).catch(explain)
+}
+
+/** Returns what a plan was asked for, also if it has failed. Returns undefined if the request was malformed. */
+export async function readPlanRequest({ client, namespace, ask }: TemporalConnection, workflowId: string) {
+  const { history } = await ask(() =>
+    client.workflowService.getWorkflowExecutionHistory({
+      namespace,
+      execution: { workflowId },
+      maximumPageSize: 1,
+    }),
+  )
+  const payload = history?.events?.[0]?.workflowExecutionStartedEventAttributes?.input?.payloads?.[0]
+  const { runbook, inputs } = mapIn(payload && defaultPayloadConverter.fromPayload<Json>(payload))
+  return typeof runbook === 'string' ? { runbook, inputs: mapIn(inputs) } : undefined
 }
 
 function explain(error: unknown): never {

@@ -4,7 +4,7 @@ import type { WorkflowExecutionDescription, WorkflowExecutionInfo } from '@tempo
 import { type Availability, availabilityIn } from '../views/availability.ts'
 import { type ClusterStatus, clusterStatusIn } from '../dsl/inventory/member-status.ts'
 import type { Recovery } from '../views/recovery.ts'
-import { withoutHelpers, consolePage } from '../views/pages/run-page.ts'
+import { runsQuery, consolePage } from '../views/pages/run-page.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 import { recordOf, defined } from '../dsl/util/json.ts'
@@ -95,7 +95,7 @@ export async function listRuns(
 ): Promise<readonly RunSummary[]> {
   const { open, limit = 50 } = options
   const state = open === undefined ? '' : ` AND ExecutionStatus ${open ? '=' : '!='} "Running"`
-  const query = `TaskQueue = ${JSON.stringify(connection.taskQueue)} AND ${withoutHelpers} AND WorkflowType != "quoratePlan"${state}`
+  const query = `${runsQuery(connection.taskQueue)}${state}`
   return connection.ask(async () => {
     const runs = new Map<string, RunSummary>()
     for await (const info of connection.client.workflow.list({ query, pageSize: limit })) {

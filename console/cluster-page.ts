@@ -1,4 +1,4 @@
-import { listHtml, section } from '../audit/report/document.ts'
+import { section } from '../audit/report/document.ts'
 import { type Content, html } from '../audit/report/markup.ts'
 import { messageHtml } from '../audit/report/prose.ts'
 import { counted } from '../audit/report/times.ts'
@@ -14,16 +14,15 @@ import { isInspection, systemOf } from '../dsl/systems.ts'
 import { own } from '../dsl/util/json.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { isBeforeStart } from '../views/run/headline.ts'
-import { recentTable, scheduleTable } from './cluster-runs.ts'
-import { clusterStatuses, statusOf } from './cluster-status.ts'
-import { findingsHtml } from './findings.ts'
+import { lastRunHtml, recentTable, scheduleTable } from './cluster-runs.ts'
+import { clusterStatuses, currentCheck, statusOf } from './cluster-status.ts'
+import { inspectionHtml } from './findings.ts'
 import { formPath, withClusterField } from './form-page.ts'
 import { historySection } from './key-history.ts'
 import { redirect } from './login.ts'
 import { ageHtml, flag, live, reloading, tabs } from './markup.ts'
 import { memberTable, spareTable } from './member-table.ts'
 import {
-  type ClusterCheck,
   readStoredState,
   type RestorableTimes,
   runsConsidered,
@@ -73,13 +72,13 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
     runbook &&
     may('plan', { runbook, clusters: [name] }) &&
     html`<a href="${formPath(runbook, { cluster: name })}">${text}</a>`
-  const findings = check?.diagnosis.findings ?? []
   const content = [
     live(
       'state',
       html`<p ${flag(mayCheck && isDue && !isChecking, html`data-stale="${path}"`)}>
-        ${statusLine(cluster, state, open)} ${checking && progressOf(checking)}
-      </p>`,
+          ${statusLine(cluster, state, open)} ${checking && progressOf(checking)}
+        </p>
+        ${lastRunHtml(visit, state)}`,
     ),
     live(
       'open',
@@ -90,14 +89,13 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
       ),
     ),
     live(
+      'inspection',
+      check && inspectionHtml({ may, programs, cluster: name }, check, check === currentCheck(state)),
+    ),
+    live(
       'readiness',
       backup &&
         readinessHtml(state, { backup: offer('Take a backup', backup), drill: offer('Run a drill', drill) }),
-    ),
-    live(
-      'findings',
-      findings.length > 0 &&
-        section('findings', 'Findings', findingsHtml({ may, programs, cluster: name }, findings)),
     ),
     section(
       'members',
@@ -105,7 +103,7 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
       live(
         'members',
         check
-          ? [memberTable(check, check.atMs > Math.max(changedMs, Date.now() - greenMs)), caveatsOf(check)]
+          ? memberTable(check, check.atMs > Math.max(changedMs, Date.now() - greenMs))
           : html`<p>State unknown. The inventory lists ${Object.keys(cluster.members).join(', ')}.</p>`,
       ),
     ),
@@ -157,15 +155,6 @@ function statusLine(cluster: Cluster, state: StoredState, open: readonly RunSumm
   return html`${label} <a href="${runPath(run)}">Checked ${ageHtml(atMs)}</a>. ${standing}
     ${changing && `${changing.runbook} was running, and may have stopped members on purpose.`}`
 }
-
-const caveatsOf = ({ warnings, unknown }: ClusterCheck): Content => [
-  warnings.map((warning) => html`<p class="warn">${messageHtml(warning)}</p>`),
-  unknown.length > 0 &&
-    html`<details id="unknown">
-      <summary class="warn">${counted(unknown.length, 'check')} could not be completed</summary>
-      ${listHtml(unknown.map(messageHtml))}
-    </details>`,
-]
 
 const periods = { hour: 3_600_000, day: 86_400_000, week: 604_800_000, all: Infinity }
 

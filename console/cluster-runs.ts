@@ -10,6 +10,7 @@ import { identityText } from '../dsl/policy/person.ts'
 import { isInspection } from '../dsl/systems.ts'
 import { timesText } from '../views/schedule.ts'
 import { ageHtml } from './markup.ts'
+import type { StoredState } from './observation.ts'
 import type { Visit } from './visit.ts'
 import type { RunSummary } from '../client/run.ts'
 import { stateWords } from '../views/run/run.ts'
@@ -51,6 +52,15 @@ export async function scheduleTable(
     'cards',
   )
 }
+
+/** Links to the last run that may have changed the cluster since its check. */
+export const lastRunHtml = ({ may }: Visit, { lastRun }: StoredState): Content =>
+  lastRun &&
+  may('look', chatTargetOf(lastRun)) &&
+  html`<p>
+    <a href="${runPath(lastRun.run)}">${lastRun.runbook}</a>: ${outcomeLabel(lastRun.outcome).word}
+    ${ageHtml(lastRun.atMs)}
+  </p>`
 
 export async function recentTable(
   { store, may }: Visit,

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { html, markupText } from '../audit/report/markup.ts'
 import { queryOf } from '../audit/site/request.ts'
 import type { Cluster } from '../dsl/inventory/inventory.ts'
-import { inspection } from '../test/support/samples/record.ts'
+import { inspection, type Story } from '../test/support/samples/record.ts'
 import { sampleLog, type SampleRun } from '../test/support/samples/runs.ts'
 import { clusterPage } from './cluster-page.ts'
 import { statusOf } from './cluster-status.ts'
@@ -59,6 +59,16 @@ const check = (seconds: number, healthy = true, answer = 'yes'): SampleRun => ({
     'backup.timelines': backups,
   },
 })
+const saw = (runbook: string, outcome: SampleRun['outcome'], steps: SampleRun['steps'], stops = false) => ({
+  ...run(runbook, 3, outcome),
+  steps: steps ?? {},
+  more: (story: Story) => {
+    const stop = { action: 'service.stop', step: 'stop' }
+    if (stops) story.tell('action.begun', stop, { effect: 'disrupt', with: { cluster: 'demo' }, undo: false })
+  },
+})
+const lost = { 'recover.survey': { lost: true, hosts: [{ host: 'h1', member: 'a', reachable: false }] } }
+const well = { 'etcd.inspect': inspection({ a: { host: 'h1' } }) }
 const visitOf = (names: string[]) =>
   ({
     store: log.store,
@@ -77,7 +87,14 @@ test.each<[string, string | undefined, SampleRun[]]>([
   ['healthy', 'yes', [check(9), run('etcd-backup-drill', 3)]],
   ['wasHealthy', 'yes', [check(25), run('etcd-backup-drill', 1e7)]],
   ['outdated', undefined, [check(1e5)]],
-  ['outdated', 'yes', [check(9), run('etcd-migrate-node', 3, 'failed')]],
+  ['runFailed', 'yes', [check(9), run('etcd-migrate-node', 3, 'failed')]],
+  ['runFailed', 'yes', [check(9), saw('etcd-rolling-restart', 'cancelled', well, true)]],
+  ['outdated', 'yes', [check(9), saw('etcd-stop-cluster', 'done', well, true)]],
+  ['quorumLost', 'yes', [check(9), saw('etcd-recover', 'aborted', lost, true)]],
+  ['quorumLost', undefined, [saw('etcd-recover', 'failed', lost)]],
+  ['afterRun', 'yes', [check(9, false), saw('etcd-recover', 'done', { ...lost, ...well })]],
+  ['afterRun', 'yes', [check(9, false), saw('etcd-recover', 'failed', { ...lost, ...well })]],
+  ['healthy', 'yes', [{ ...saw('etcd-recover', 'failed', lost), atMs: ago(30) }, check(5)]],
   ['outdated', 'yes', [check(9, false), run('etcd-recover', 3)]],
   ['quorumLost', 'yes', [check(9, false), run('etcd-recover', 3, 'failed')]],
   ['quorumLost', 'yes', [check(9), { ...check(5, false), runbook: 'quorateIncident' }]],

@@ -9,8 +9,9 @@ import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { inspection } from '../dsl/policy/permit.ts'
 import { isInspection, systemOf } from '../dsl/systems.ts'
 import { consolePage } from '../views/pages/run-page.ts'
-import { withinRows } from '../views/run/lines.ts'
-import { clusterStatuses, currentCheck, statusOf } from './cluster-status.ts'
+import { lineText, withinRows } from '../views/run/lines.ts'
+import { lastRunHtml } from './cluster-runs.ts'
+import { clusterStatuses, currentCheck, currentSighting, statusOf } from './cluster-status.ts'
 import { remedyButtons } from './findings.ts'
 import { ageHtml, live } from './markup.ts'
 import { readStoredState, runsConsidered } from './observation.ts'
@@ -89,14 +90,17 @@ async function readRows(visit: Visit) {
       cluster,
       recent.filter((run) => run.cluster === cluster.name),
     )
-    const [first] = currentCheck(state)?.diagnosis.findings ?? []
+    const { lines: [verdict] = [], diagnosis } = currentCheck(state) ?? {}
+    const problem =
+      diagnosis?.healthy === false && verdict ? lineText(verdict) : diagnosis?.findings[0]?.message
     const attention = [
-      messageHtml(withinRows(first?.message ?? '', 4)),
+      lastRunHtml(visit, state),
+      messageHtml(withinRows(problem ?? '', 4)),
       runLinks(runs.filter((run) => may('look', chatTargetOf(run)))) ||
-        (first?.severity === 'urgent' &&
-          remedyButtons({ may, programs, cluster: cluster.name }, first.cures.slice(0, 1))),
+        (diagnosis?.cure && remedyButtons({ may, programs, cluster: cluster.name }, [diagnosis.cure])),
     ]
-    rows.push({ cluster, state, attention, status: statusOf(cluster, state, runs, Date.now()) })
+    const sighting = currentSighting(cluster, state)
+    rows.push({ cluster, state, sighting, attention, status: statusOf(cluster, state, runs, Date.now()) })
   }
   // A cluster keeps its place while its result ages.
   const rank = (status: string) =>
@@ -115,11 +119,13 @@ const columns: readonly Column<OverviewRow>[] = [
     'key',
   ],
   ['Status', ({ status }) => badge(clusterStatuses[status]), 'short'],
-  ['Checked', ({ state: { check } }) => (check ? ageHtml(check.atMs) : 'never'), 'number'],
-  ['Healthy', ({ state }) => healthyCount(currentCheck(state)?.members), 'number'],
+  ['Checked', ({ state, sighting }) => ageOf(sighting ?? state.check), 'number'],
+  ['Healthy', ({ state, sighting }) => healthyCount((sighting ?? currentCheck(state))?.members), 'number'],
   ['Backed up', backupCell, 'number'],
   ['Attention', ({ attention }) => attention],
 ]
+
+const ageOf = (seen?: { readonly atMs: number }): Content => (seen ? ageHtml(seen.atMs) : 'never')
 
 const healthyCount = (members?: readonly { readonly healthy: boolean }[]): string =>
   members ? `${members.filter(({ healthy }) => healthy).length} of ${members.length}` : 'unknown'

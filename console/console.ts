@@ -9,10 +9,12 @@ import { NoSuchRun, Rejected, Unreachable } from '../client/errors.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { catalogueId, runPage } from '../views/pages/run-page.ts'
 import { clustersPage } from './clusters-page.ts'
-import { formPage, runbooksPage } from './form-page.ts'
+import { formPage } from './form-page.ts'
+import { runbooksPage } from './runbooks-page.ts'
 import { redirect, type Session, logOut, loggedInUser } from './login.ts'
 import { beginPlan, planPage, startPlanned } from './plan-page.ts'
-import { decideOnRun, livePage } from './run-page.ts'
+import { decideOnRun } from './decide-on-run.ts'
+import { livePage } from './run-page.ts'
 import { logsPage } from './run-output.ts'
 import { script } from './script.ts'
 import { beginVisit, Forbidden, type Visit, type ConsoleParts } from './visit.ts'
@@ -103,7 +105,7 @@ async function answerTo(
       route(visit, isPost, parsed),
       !isPost && waitingCount(visit),
     ])
-    return { ...answer, waiting }
+    return { ...answer, waiting: isPost && 'title' in answer ? await waitingCount(visit) : waiting }
   }
   if (!isPost && request.headers['x-live'] === undefined) return login.challenge(request)
   return errorPage(

@@ -6,7 +6,7 @@ import type { Json } from '../dsl/program/program.ts'
 import { valueText } from '../dsl/program/value-text.ts'
 import { own } from '../dsl/util/json.ts'
 import { labelOf } from '../views/run/outputs.ts'
-import { flag } from './markup.ts'
+import { flag, problemHtml } from './markup.ts'
 import { inlineHtml } from '../audit/report/commonmark.ts'
 import { accessOf } from '../dsl/inventory/sections.ts'
 import { isRequired } from '../dsl/program/input-spec.ts'
@@ -57,22 +57,26 @@ function optionsOf(
 
 const mostOptions = 1000
 
-/** Renders the field for an input. `given` holds the values that the user entered earlier. */
+/** Renders the field for an input. `given` holds the values that the user entered earlier, and `problem` is wrong with them. */
 export function fieldOf(
   input: string,
   spec: InputSpec,
   inventory: Inventory,
   cluster: string,
   given: Query,
+  problem?: string,
 ): Markup {
   const [name, { type, pick, description }] = [fieldName(input), spec]
   const value = given.all(name).length > 0 ? given.all(name).filter(Boolean).join(',') : presetOf(spec)
   const options = optionsOf(spec, inventory, cluster)
   const label = `${labelOf(input)}${pick === 'time' ? ' (UTC)' : ''}`
   const mark = isRequired(spec) && html` <span class="badge active">required</span>`
-  const about = html`<p class="note" id="${name}.about">${inlineHtml(description)}</p>`
+  const about = html`<div id="${name}.about">
+    ${problemHtml(problem)}
+    <p class="note">${inlineHtml(description)}</p>
+  </div>`
   const common = html`id="${name}" name="${name}" aria-describedby="${name}.about"
-  ${flag(isRequired(spec), html`required`)}`
+  ${flag(isRequired(spec), html`required`)} ${flag(problem !== undefined, html`aria-invalid="true"`)}`
   // A required list does not get checkboxes, because the order of its items may matter.
   if (
     options &&

@@ -1,11 +1,11 @@
 import { type Content, html } from '../audit/report/markup.ts'
 import { messageHtml } from '../audit/report/prose.ts'
-import { counted } from '../audit/report/times.ts'
 import type { Program } from '../dsl/program/program.ts'
-import type { DiagnosedFinding, RemedyRun } from '../views/diagnosis.ts'
+import type { RemedyRun } from '../views/diagnosis.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { fieldName } from './fields.ts'
-import { hidden } from './markup.ts'
+import { hidden, linesHtml } from './markup.ts'
+import type { ClusterCheck } from './observation.ts'
 import type { Visit } from './visit.ts'
 
 export interface RemedyScope extends Pick<Visit, 'may'> {
@@ -30,26 +30,43 @@ export function remedyButtons(
   return permitted.length > 0 && html`<div class="actions">${permitted.map(button)}</div>`
 }
 
-const mostUnfolded = 3
+/** The lines with which an inspection opens: what is wrong, where the data is, and what to run. */
+const openingLines = 3
 
-export function findingsHtml(scope: RemedyScope, findings: readonly DiagnosedFinding[]): Content {
+/** Shows the short inspection and its remedy, unless a run has outdated them. Every finding is in the details. */
+export function inspectionHtml(scope: RemedyScope, check: ClusterCheck, isCurrent: boolean): Content {
+  const { lines, diagnosis, warnings, unknown } = check
   const offered = new Set<string>()
   const isNew = (cure: RemedyRun) => offered.size < offered.add(JSON.stringify(cure)).size
-  const boxes = findings.map(
-    ({ message, severity, remedy, cures }, at) =>
-      html`<div class="box ${severity === 'urgent' ? 'bad' : 'warn'}">
-        <p>${messageHtml(message)} ${messageHtml(remedy?.text)}</p>
-        ${remedy?.command && html`<pre>${remedy.command}</pre>`}
-        ${remedyButtons(scope, cures.filter(isNew), at === 0 && severity === 'urgent')}
-      </div>`,
-  )
-  const more = boxes.slice(mostUnfolded)
-  return [
-    boxes.slice(0, mostUnfolded),
-    more.length > 0 &&
-      html`<details id="more-findings">
-        <summary>${counted(more.length, 'more finding')}</summary>
-        ${more}
-      </details>`,
+  const details = [
+    ...diagnosis.findings.map(
+      ({ message, severity, remedy, cures }) =>
+        html`<div class="box ${severity === 'urgent' ? 'bad' : 'warn'}">
+          <p>${messageHtml(message)} ${messageHtml(remedy?.text)}</p>
+          ${remedy?.command && html`<pre>${remedy.command}</pre>`}
+          ${remedyButtons(scope, cures.filter(isNew))}
+        </div>`,
+    ),
+    ...warnings.map((warning) => html`<p class="warn">${messageHtml(warning)}</p>`),
+    ...unknown.map((why) => html`<p>Unknown: ${messageHtml(why)}</p>`),
   ]
+  if (!isCurrent && details.length === 0) return false
+  return html`<section aria-label="Inspection">
+    ${
+      isCurrent && [
+        html`<div class="lead">${linesHtml(lines.slice(0, openingLines))}</div>`,
+        diagnosis.cure && remedyButtons(scope, [diagnosis.cure], true),
+        linesHtml(lines.slice(openingLines)),
+      ]
+    }
+    ${
+      details.length > 0 &&
+      html`<details id="findings">
+        <summary>
+          ${isCurrent ? 'Details: all findings and remedies' : 'Findings from before the last run'}
+        </summary>
+        ${details}
+      </details>`
+    }
+  </section>`
 }

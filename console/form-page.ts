@@ -2,18 +2,17 @@ import { listHtml } from '../audit/report/document.ts'
 import { html } from '../audit/report/markup.ts'
 import { errorPage, page } from '../audit/site/frame.ts'
 import type { Page } from '../audit/site/response.ts'
-import type { Program } from '../dsl/program/program.ts'
-import { bySituation } from '../dsl/program/situations.ts'
+import type { InputProblem } from '../dsl/program/input-names.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { withCluster } from '../views/run/run.ts'
 import { fieldName, fieldOf, valueIn } from './fields.ts'
-import { hidden } from './markup.ts'
+import { hidden, problemHtml } from './markup.ts'
 import { startTimeFields } from './start-time.ts'
 import type { Visit } from './visit.ts'
 import { proseHtml } from '../audit/report/commonmark.ts'
 import { isRequired } from '../dsl/program/input-spec.ts'
 
-const clusterField = fieldName('cluster')
+export const clusterField = fieldName('cluster')
 
 export const withClusterField = (path: string, cluster: string | undefined): string =>
   cluster === undefined ? path : `${path}?${clusterField}=${encodeURIComponent(cluster)}`
@@ -24,34 +23,6 @@ export function formPath(runbook: string, inputs: Readonly<Record<string, string
   return `${consolePage('', 'runbooks', runbook)}?${new URLSearchParams(fields).toString()}`
 }
 
-/** Renders the runbooks that the user can plan, grouped by situation. */
-export async function runbooksPage({ files, fields, may }: Visit): Promise<Page> {
-  const cluster = fields.text(clusterField)
-  const all = [...(await files.programs()).values()]
-  const permitted = all.filter(({ name }) =>
-    may('plan', { runbook: name, clusters: cluster === undefined ? undefined : [cluster] }),
-  )
-  const entry = ({ name, title }: Program) =>
-    html`<li>
-      <a href="${withClusterField(consolePage('', 'runbooks', name), cluster)}">${title}</a>
-      <div class="under mono">${name}</div>
-    </li>`
-  return page(withCluster('Runbooks', cluster), [
-    permitted.length === 0 && html`<p>The policy does not allow you to plan any runbooks here.</p>`,
-    html`<div class="grid">
-      ${bySituation(permitted).map(
-        ([situation, some]) =>
-          html`<div class="card">
-            <h2>${situation}</h2>
-            <ul class="links">
-              ${some.map(entry)}
-            </ul>
-          </div>`,
-      )}
-    </div>`,
-  ])
-}
-
 export const noSuchRunbook = (name: string): Page =>
   errorPage(
     404,
@@ -59,11 +30,20 @@ export const noSuchRunbook = (name: string): Page =>
     `Runbook “${name}” does not exist or has errors. Use \`quorate runbooks\` to list all runbooks.`,
   )
 
-/** Renders a runbook's form. The cluster is chosen first, because members and hosts depend on it. `unanswered` is a choice that was left empty. */
+/** The reasons why a form was not accepted. */
+export interface FormProblems {
+  /** A message about the whole form. */
+  readonly message?: string
+  readonly inputs?: readonly InputProblem[]
+  /** A choice that was left empty. */
+  readonly unanswered?: string | undefined
+}
+
+/** Renders a runbook's form. The cluster is chosen first, because members and hosts depend on it. */
 export async function formPage(
   { files, fields, inventory, may, require }: Visit,
   name: string,
-  unanswered?: string,
+  problems?: FormProblems,
 ): Promise<Page> {
   const program = (await files.programs()).get(name)
   if (program === undefined) return noSuchRunbook(name)
@@ -78,8 +58,10 @@ export async function formPage(
     ? (clusters.length === 1 ? clusters : clusters.filter((one) => one === named))[0]
     : undefined
   const about = proseHtml(program.description)
+  const problemOf = (wanted: string) => problems?.inputs?.find(({ input }) => input === wanted)?.message
   if (hasCluster && cluster === undefined)
     return page(program.title, [
+      problemHtml(problems?.message),
       about,
       html`<h2>Choose a cluster</h2>`,
       listHtml(
@@ -90,14 +72,14 @@ export async function formPage(
   const isFirst = ([input, spec]: (typeof inputs)[number]) =>
     isRequired(spec) || spec.pick === 'time' || valueIn(fields, input, spec) !== undefined
   const fieldsOf = (some: typeof inputs) =>
-    some.map(([input, spec]) => fieldOf(input, spec, inventory, cluster ?? '', fields))
+    some.map(([input, spec]) => fieldOf(input, spec, inventory, cluster ?? '', fields, problemOf(input)))
   const single = inputs.filter(([, { choice }]) => choice === undefined)
   const others = single.filter((one) => !isFirst(one))
   const choices = [...new Set(inputs.flatMap(([, { choice }]) => choice ?? []))].map(
     (heading) =>
       html`<fieldset class="choice">
         <legend>${heading} <span class="badge active">one is required</span></legend>
-        ${heading === unanswered && html`<p class="box bad" role="alert">Fill in one of these fields.</p>`}
+        ${heading === problems?.unanswered && problemHtml('Fill in one of these fields.')}
         ${fieldsOf(inputs.filter(([, { choice }]) => choice === heading))}
       </fieldset>`,
   )
@@ -106,7 +88,8 @@ export async function formPage(
     [
       html`<div class="beside">
         <form class="card" method="post" action="${path}">
-          ${hidden({ [clusterField]: cluster })} ${choices} ${fieldsOf(single.filter(isFirst))}
+          ${problemHtml(problems?.message)} ${hidden({ [clusterField]: cluster })} ${choices}
+          ${fieldsOf(single.filter(isFirst))}
           ${
             others.length > 0 &&
             html`<details>
@@ -125,6 +108,6 @@ export async function formPage(
         </div>
       </div>`,
     ],
-    unanswered === undefined ? 200 : 422,
+    problems === undefined ? 200 : 409,
   )
 }

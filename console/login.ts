@@ -3,7 +3,9 @@ import type { IncomingMessage } from 'node:http'
 import { z } from 'zod'
 import type { SiteRequest } from '../audit/site/request.ts'
 import type { SiteFile, SiteResponse } from '../audit/site/response.ts'
-import { errorPage } from '../audit/site/frame.ts'
+import { html } from '../audit/report/markup.ts'
+import { messageHtml } from '../audit/report/prose.ts'
+import { page } from '../audit/site/frame.ts'
 import type { SigningKey } from '../client/signing.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import { isLoopback } from '../dsl/util/address.ts'
@@ -150,10 +152,16 @@ export interface TokenLogin {
 /** Treats anyone who has the token as the user who started the console. For loopback only. */
 export function tokenLogin({ token, name, key, sessionMs }: TokenLogin): ConsoleLogin {
   const cookies = new Cookies(token, false)
-  const refusal = errorPage(
-    401,
+  const advice =
+    'Open a link with a token, as `quorate serve` and `quorate up` print them, or paste its token here. For a local run, `quorate watch RUN` prints one in a terminal.'
+  const refusal = page(
     'Not logged in',
-    'Open a link with a token, as `quorate serve` and `quorate up` print them, then return to this page. For a run of `--local`, `quorate watch RUN` prints one in a terminal.',
+    html`<p>${messageHtml(advice)}</p>
+      <form class="actions">
+        <div><input name="token" type="password" aria-label="Token" placeholder="Token" required /></div>
+        <button class="main">Log in</button>
+      </form>`,
+    401,
   )
   return {
     cookies,

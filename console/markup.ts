@@ -47,6 +47,10 @@ export const membersHtml = (members: readonly MemberStatus[], nowMs: number): Ma
     })}
   </ul>`
 
+/** Says why a form was not accepted. */
+export const problemHtml = (message: string | undefined): Content =>
+  message !== undefined && html`<p class="box bad exact" role="alert">${quotedHtml(message)}</p>`
+
 /** Folds an error message, which can be long. */
 export const whyHtml = (name: string, why: string): Content =>
   why !== '' &&
@@ -79,9 +83,9 @@ export const tabs = (
     ${links.map(([text, url, isActive]) => html`<a href="${url}" ${flag(isActive, html`aria-current="true"`)}>${text}</a>`)}
   </nav>`
 
-/** A part of a page that the script keeps up to date. */
-export const live = (name: string, content: Content): Markup =>
-  html`<div data-live="${name}">${content}</div>`
+/** A part of a page that the script keeps up to date. With a `version`, it is replaced only when that changes. */
+export const live = (name: string, content: Content, version?: string): Markup =>
+  html`<div data-live="${name}" ${version !== undefined && html`data-version="${version}"`}>${content}</div>`
 
 /** Reloads the page in browsers without JavaScript. */
 export const reloading = html`<noscript><meta http-equiv="refresh" content="3" /></noscript>`

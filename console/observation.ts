@@ -9,9 +9,11 @@ import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { isInspection, showsHistory, systemOf } from '../dsl/systems.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import { diagnosisOf, statusIn } from '../views/diagnosis.ts'
+import { inspectionLines } from '../views/inspection.ts'
 import { type KeyHistory, keyHistory } from '../views/key-history.ts'
 import { timelineView } from '../views/timelines.ts'
 import { type BackupVerdict, backupVerdict } from '../views/backup-verdict.ts'
+import { type RunSighting, sightingIn } from './run-sighting.ts'
 
 /** Reads the stored results of a cluster's recent runs. The console itself never connects to a host. */
 
@@ -76,8 +78,17 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
   const failed = results.flatMap(({ run, hasReadBackup }) =>
     hasReadBackup && run.ended && !['done', 'cancelled'].includes(run.ended.outcome) ? run.ended : [],
   )
+  const check = checks.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0]
+  const resultsOf = new Map(results.map((one) => [one.run.run, one]))
+  const last = changes.find(({ run, atMs }) => atMs > (check?.atMs ?? 0) && resultsOf.get(run)?.hasBegun)
+  const { sighting } = resultsOf.get(last?.run ?? '') ?? {}
   return {
-    check: checks.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0],
+    check,
+    /** The last run that may have changed the cluster since the check, and what it saw since then. */
+    lastRun: last && {
+      ...last,
+      sighting: sighting && sighting.atMs > (check?.atMs ?? 0) ? sighting : undefined,
+    },
     restorable: await latest('restorable', runbooks.inspect),
     history: await latest('history', history?.show),
     /** The last run that was to show the history, unless it has succeeded. */
@@ -107,6 +118,7 @@ interface RunResults {
   hasReadBackup?: true
   verdict?: BackupVerdict & { readonly atMs: number }
   check?: ClusterCheck
+  sighting?: RunSighting
   restorable?: RestorableTimes
   history?: KeyHistory & { readonly atMs: number; readonly run: string }
 }
@@ -115,14 +127,13 @@ interface RunResults {
 const known = new Map<string, RunResults>()
 const mostKnown = 10_000
 
-async function readResults(store: Archive, { run, workflow, ended }: RecentRun, diagnosis: string) {
+async function readResults(store: Archive, { run, workflow, cluster, ended }: RecentRun, diagnosis: string) {
   const results = known.get(run) ?? {}
   if (known.has(run)) return results
-  for (const { name, action = '', at, data } of await readIntactEvents(store, run, [
-    'action.begun',
-    'action.done',
-    'run.ended',
-  ])) {
+  const events = await readIntactEvents(store, run, ['action.begun', 'action.done', 'run.ended'])
+  const sighting = ended && sightingIn(events, cluster)
+  if (sighting) results.sighting = sighting
+  for (const { name, action = '', at, data } of events) {
     if (name === 'action.begun') results.hasBegun = true
     if (name === 'action.begun' && readers.some(({ readsBackups }) => readsBackups?.includes(action)))
       results.hasReadBackup = true
@@ -149,6 +160,8 @@ function checkOf(run: string, atMs: number, survey: unknown) {
     run,
     atMs,
     diagnosis: diagnosisOf(survey, false),
+    /** The short form. An inspection's outputs are those of its survey. */
+    lines: inspectionLines(recordOf(survey)) ?? [],
     members: membersIn(status) ?? [],
     /** How many more members can fail. Negative if too few are known to be healthy. */
     tolerance: z.number().safeParse(status['margin']).data,

@@ -1,7 +1,9 @@
 import type { IncomingMessage } from 'node:http'
 import * as openid from 'openid-client'
 import { z } from 'zod'
-import { errorPage } from '../audit/site/frame.ts'
+import { html } from '../audit/report/markup.ts'
+import { messageHtml } from '../audit/report/prose.ts'
+import { page } from '../audit/site/frame.ts'
 import { openSigningKey } from '../client/signing.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import { rolesOfGroups } from '../dsl/policy/vouched.ts'
@@ -33,10 +35,25 @@ const begun = z.object({
   verifier: z.string(),
   path: z.string(),
   rejected: z.number(),
+  isSwitch: z.boolean().default(false),
 })
 
 const mostLogins = 7
 const loginCookie = (state = ''): string => `login.${state.slice(0, 8)}`
+
+const switchPath = '/login/switch'
+
+/** The provider remembers its user, so trying again would only repeat a refusal of that user. */
+const refusedLogin = (status: number, title: string, message: string) =>
+  page(
+    title,
+    html`<p>${messageHtml(message)}</p>
+      <div class="actions">
+        <a class="button" href="/">Try again</a>
+        <a class="button" href="${switchPath}">Log in as another user</a>
+      </div>`,
+    status,
+  )
 
 /** OpenID Connect with the authorization code flow and PKCE. Source: OpenID Connect Core 1.0, section 3.1. */
 export function oidcLogin(settings: OidcSettings): ConsoleLogin {
@@ -60,7 +77,7 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
       },
     ))
   const failed = (status: number, error: unknown) =>
-    errorPage(
+    refusedLogin(
       status,
       'Login failed',
       `${issuer.host}: ${whyFailed(error)}. In an emergency, use \`quorate\` with a personal key.`,
@@ -69,8 +86,11 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
     settings.scopes === undefined
       ? defaultScopes(settings, known.serverMetadata().scopes_supported)
       : [settings.scopes]
-  /** Sends the user to the provider. `rejected` counts the requests whose scopes it has rejected. */
-  async function begin(request: IncomingMessage, path: string, rejected: number) {
+  /**
+   * Sends the user to the provider. `rejected` counts the requests whose scopes it has rejected.
+   * With `isSwitch`, it asks who is logging in even if it has a session (section 3.1.2.1, `prompt`).
+   */
+  async function begin(request: IncomingMessage, path: string, rejected: number, isSwitch = false) {
     const [state, nonce, verifier] = [
       openid.randomState(),
       openid.randomNonce(),
@@ -83,6 +103,7 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
       nonce,
       code_challenge,
       code_challenge_method: 'S256',
+      ...(isSwitch && { prompt: 'login' }),
     }
     // Each tab has its own cookie. The oldest are removed, because browsers send them all with every request.
     const stored = [
@@ -90,7 +111,7 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
         .names(request, 'login.')
         .slice(0, -mostLogins)
         .map((name) => cookies.write(name, null, 0)),
-      cookies.write(loginCookie(state), { state, nonce, verifier, path, rejected }, 15 * 60_000),
+      cookies.write(loginCookie(state), { state, nonce, verifier, path, rejected, isSwitch }, 15 * 60_000),
     ]
     return discover().then(
       (known) => {
@@ -105,14 +126,16 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
     originOf: (host) => (host.toLowerCase() === url.host ? url.origin : undefined),
     challenge: (request) => begin(request, (request.url ?? '/').slice(0, 600), 0),
     async answer(request, { path, query }, person) {
+      if (`/${path.join('/')}` === switchPath) return person ? redirect('/') : begin(request, '/', 0, true)
       if (`/${path.join('/')}` !== callback.pathname) return undefined
       const login = cookies.read(request, loginCookie(query.text('state')), begun)
-      if (login === undefined) return errorPage(400, 'The login attempt has expired', 'Open the page again.')
+      if (login === undefined)
+        return refusedLogin(400, 'The login attempt has expired', 'Nobody was logged in.')
       if (person) return redirect(sameSitePath(login.path), cookies.write(loginCookie(login.state), null, 0))
       try {
         const rejected = login.rejected + 1
         if (query.text('error') === 'invalid_scope' && rejected < scopesOf(await discover()).length)
-          return await begin(request, login.path, rejected)
+          return await begin(request, login.path, rejected, login.isSwitch)
         const { name, groups, token } = await readPerson(
           await discover(),
           new URL(request.url ?? '', url),
@@ -121,7 +144,7 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
         )
         const policy = await settings.policy()
         if (!policy || rolesOfGroups(policy, signer, groups).length === 0)
-          return errorPage(
+          return refusedLogin(
             403,
             'Not permitted',
             `${name} is not in any group that has a role in the policy. The provider's "${settings.groupsClaim}" claim has: ${listed(groups, 200) || 'nothing'}. The names under "groups" in the policy must match exactly.`,

@@ -1,24 +1,28 @@
 import { listHtml } from '../audit/report/document.ts'
-import { html } from '../audit/report/markup.ts'
+import { type Content, html } from '../audit/report/markup.ts'
 import { page } from '../audit/site/frame.ts'
+import { queryOf } from '../audit/site/request.ts'
 import type { Page, SiteResponse } from '../audit/site/response.ts'
-import { NoSuchRun, Rejected } from '../client/errors.ts'
+import { NoSuchRun, Rejected, Unreachable } from '../client/errors.ts'
 import { planText, readPlan } from '../client/plan-file.ts'
-import { planMade, startPlan } from '../client/plan-run.ts'
-import { describeRun, summarizeRun } from '../client/run.ts'
+import { planMade, readPlanRequest, startPlan } from '../client/plan-run.ts'
+import { runIdOf } from '../client/run-id.ts'
+import { describeRun, type RunSummary, summarizeRun } from '../client/run.ts'
 import { startRun } from '../client/start-run.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
+import { checkInputs } from '../dsl/program/inputs.ts'
 import { shownSteps } from '../dsl/program/shown-steps.ts'
 import { type Json, mapValues } from '../dsl/util/json.ts'
-import { capitalized, isoTime } from '../dsl/util/text.ts'
+import { afterColon, capitalized, isoTime } from '../dsl/util/text.ts'
 import { consolePage } from '../views/pages/run-page.ts'
+import { listedState } from '../views/run/headline.ts'
 import { changeLines, inputTexts, lenderOf, planSections, verdictLines } from '../views/run/plan.ts'
 import { withCluster } from '../views/run/run.ts'
 import type { Plan } from '../workflows/contract/plan.ts'
 import { fieldName, valueIn } from './fields.ts'
 import { noSuchRunbook, formPage, formPath } from './form-page.ts'
 import { redirect } from './login.ts'
-import { hidden, linesHtml, live, reloading } from './markup.ts'
+import { ageHtml, hidden, linesHtml, live, reloading } from './markup.ts'
 import { startTimeIn, withStartTime } from './start-time.ts'
 import type { Visit } from './visit.ts'
 import { durationText } from '../dsl/util/duration.ts'
@@ -35,20 +39,30 @@ export async function beginPlan(visit: Visit, runbook: string): Promise<SiteResp
     if (value !== undefined) inputs[name] = value
   }
   const answered = new Set(Object.keys(inputs).map((name) => program.inputs[name]?.choice))
-  const { choice } =
+  const { choice: unanswered } =
     Object.values(program.inputs).find((one) => one.choice && !answered.has(one.choice)) ?? {}
-  if (choice !== undefined) return formPage(visit, runbook, choice)
+  // Names are left to the worker, whose inventory counts.
+  const checked = checkInputs(program.inputs, inputs)
+  if (unanswered !== undefined || !checked.ok)
+    return formPage(visit, runbook, { unanswered, inputs: checked.ok ? [] : checked.problems })
   const cluster = fields.text(fieldName('cluster'))
   require('plan', { runbook, clusters: cluster === undefined ? undefined : [cluster] })
-  const { workflowId } = await startPlan(connection, {
-    runbook,
-    inputs,
-    by,
-    cluster,
-    at: startTimeIn(fields),
-  })
-  return redirect(withStartTime(consolePage('', 'plans', workflowId), fields))
+  try {
+    const { workflowId } = await startPlan(connection, {
+      runbook,
+      inputs,
+      by,
+      cluster,
+      at: startTimeIn(fields),
+    })
+    return redirect(withStartTime(consolePage('', 'plans', workflowId), fields))
+  } catch (error) {
+    if (!(error instanceof Rejected || error instanceof Unreachable)) throw error
+    return formPage(visit, runbook, { message: error.message })
+  }
 }
+
+class PlanFailed extends Rejected {}
 
 /** Returns a plan by its ID, or undefined while the plan is still being created. */
 async function findPlan({ connection, require }: Visit, id: string): Promise<Plan | undefined> {
@@ -58,14 +72,37 @@ async function findPlan({ connection, require }: Visit, id: string): Promise<Pla
   const plan = summary.open
     ? undefined
     : await planMade(connection, id).catch((error: Error) =>
-        Promise.reject(error.cause ? new Rejected(error.message) : error),
+        Promise.reject(error instanceof Rejected || error.cause ? new PlanFailed(error.message) : error),
       )
   if (plan) require('plan', chatTargetOf(plan))
   return plan
 }
 
+/** Returns inputs as the form's fields hold them. */
+const asEntered = (given: Plan['given'], types: Plan['types']) =>
+  mapValues(given, (value, name) =>
+    typeof value === 'number' && types?.[name] === 'duration'
+      ? durationText(value)
+      : [value].flat().map(String).join(','),
+  )
+
+/** Shows the form again, with the inputs of a plan that has failed. */
+async function refilledForm(visit: Visit, id: string, failure: PlanFailed): Promise<Page> {
+  const request = await readPlanRequest(visit.connection, id)
+  if (request === undefined) throw failure
+  const path = withStartTime(formPath(request.runbook, asEntered(request.inputs, {})), visit.fields)
+  const fields = queryOf(new URL(path, 'http://console').searchParams, Infinity)
+  return formPage({ ...visit, fields }, request.runbook, { message: failure.message })
+}
+
+/** The key makes every start of a plan lead to the same run. */
+const startKeyOf = (id: string): string => `console ${id}`
+
 export async function planPage(visit: Visit, id: string): Promise<Page> {
-  const plan = await findPlan(visit, id)
+  const plan = await findPlan(visit, id).catch((error: unknown) =>
+    error instanceof PlanFailed ? error : Promise.reject(error),
+  )
+  if (plan instanceof PlanFailed) return refilledForm(visit, id, plan)
   if (plan === undefined)
     return page('Planning', [
       live(
@@ -77,11 +114,8 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
       reloading,
     ])
   const { title, runbook, cluster, given, verdict, lockedBy, madeMs, steps } = plan
-  const again = mapValues(given, (value, name) =>
-    typeof value === 'number' && plan.types?.[name] === 'duration'
-      ? durationText(value)
-      : [value].flat().map(String).join(','),
-  )
+  const again = asEntered(given, plan.types)
+  const started = await summarizeRun(visit.connection, runIdOf(runbook, cluster, startKeyOf(id)))
   const list = (items: readonly string[]) =>
     listHtml(items.map((one) => html`<span class="exact">${quotedHtml(one)}</span>`))
   const { fields } = visit
@@ -100,12 +134,13 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
     </div>
   </form>`
   return page(`Plan: ${withCluster(title, cluster)}`, [
-    linesHtml(verdictLines(plan)),
+    started ? startedHtml(started) : linesHtml(verdictLines(plan)),
     html`<p class="note">
       <code>${[runbook, ...inputTexts(plan)].join(' ')}</code>, planned at ${isoTime(madeMs)}.
       <a href="${withStartTime(formPath(runbook, again), fields)}">Change the inputs or plan again</a>
     </p>`,
     verdict.kind === 'ready' &&
+      !started &&
       (visit.may('run', chatTargetOf(plan))
         ? start
         : html`<p>The policy does not allow you to start this run.</p>`),
@@ -134,6 +169,13 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
   ])
 }
 
+const startedHtml = (run: RunSummary): Content =>
+  html`<p class="lead">
+    This plan was started
+    ${run.by && `by ${run.by} `}${ageHtml(run.startedMs)}${afterColon(listedState(run))}.
+    <a href="${consolePage('', 'live', run.id)}">Open the run</a>
+  </p>`
+
 /** Starts the planned run. A second click leads to the same run. */
 export async function startPlanned(visit: Visit, id: string): Promise<SiteResponse> {
   const { connection, fields, by } = visit
@@ -152,7 +194,7 @@ export async function startPlanned(visit: Visit, id: string): Promise<SiteRespon
     wait: lockedBy !== undefined && under === undefined,
     under,
     at: startTimeIn(fields),
-    key: `console ${id}`,
+    key: startKeyOf(id),
     plan: readPlan(planText(plan), 'The plan').pin,
     cluster,
     reason,

@@ -1,7 +1,8 @@
 import { type Content, html } from '../audit/report/markup.ts'
-import { queryOf } from '../audit/site/request.ts'
+import { type Query, queryOf } from '../audit/site/request.ts'
 import type { RunSnapshot } from '../client/run.ts'
 import { abilitiesFor, chatTargetOf } from '../dsl/policy/chat-policy.ts'
+import { consentTo } from '../dsl/policy/decision-names.ts'
 import { mayDecide } from '../dsl/policy/deciders.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { item } from '../views/run/lines.ts'
@@ -12,9 +13,12 @@ import type { Visit } from './visit.ts'
 import { headlineLines } from '../views/run/headline.ts'
 import { argvText } from '../dsl/util/argv-text.ts'
 
+const openQuestion = ({ open, status }: RunSnapshot) =>
+  open && !status?.isReset ? status?.view.waiting : undefined
+
 /** Returns the answers that this user can currently give to a run's question. */
-export function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot): readonly ChoiceView[] {
-  const waiting = run.open ? run.status?.view.waiting : undefined
+function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot): readonly ChoiceView[] {
+  const waiting = openQuestion(run)
   if (waiting === undefined || (waiting.signedOnly && !isSigned)) return []
   const { approval, deciders = {} } = waiting
   const target = {
@@ -29,18 +33,35 @@ export function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot
   )
 }
 
+/** A user who can only turn a request down, such as their own, is not the one that it waits for. */
+export function isWaitingFor(visit: Visit, run: RunSnapshot): boolean {
+  const { approval } = run.status?.view.waiting ?? {}
+  const consent = approval && consentTo(approval)
+  return choicesFor(visit, run).some(({ kind }) => kind === (consent ?? kind))
+}
+
 function mayReload({ may, by, roles }: Visit, run: RunSnapshot): boolean {
   const { canReload, deciders } = run.status?.view.waiting ?? {}
   return canReload === true && mayDecide(by, deciders?.retry, roles) && may('run', chatTargetOf(run))
+}
+
+interface QuestionOptions {
+  readonly heading?: string
+  /** The fields of an answer that was refused. */
+  readonly entered?: Query | undefined
 }
 
 /**
  * Renders a run's question, without the elapsed time. The form identifies the question, so that a click never answers a
  * later question.
  */
-export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Content {
+export function questionHtml(
+  visit: Visit,
+  run: RunSnapshot,
+  { heading = '', entered = queryOf(new URLSearchParams()) }: QuestionOptions = {},
+): Content {
   const { status, id } = run
-  const waiting = run.open ? status?.view.waiting : undefined
+  const waiting = openQuestion(run)
   if (waiting === undefined) return false
   const { title, lead, how, evidence, terms, choices: all } = questionView(waiting)
   const [choices, { approval, ask }] = [choicesFor(visit, run), waiting]
@@ -61,7 +82,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
         /></label>
       </div>`
     }
-    ${has('answer') && approval?.answer && fieldOf('value', approval.answer, visit.inventory, run.cluster ?? '', queryOf(new URLSearchParams()))}
+    ${has('answer') && approval?.answer && fieldOf('value', approval.answer, visit.inventory, run.cluster ?? '', entered)}
     <div class="actions">
       ${choices.map(({ kind, label, isDangerous }) =>
         kind === all[0]?.kind && kind !== 'reject' && !isDangerous
@@ -78,7 +99,13 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
       ${mayReload(visit, run) && html`<button name="decision" value="reload" formnovalidate>Reload the runbook</button>`}
     </div>
     <div class="field">
-      <label>Comment (optional)<input name="comment" maxlength="1000" autocomplete="off" /></label>
+      <label
+        >Comment (optional)<input
+          name="comment"
+          value="${entered.text('comment')}"
+          maxlength="1000"
+          autocomplete="off"
+      /></label>
     </div>
   </form>`
   const whyNone =

@@ -1,5 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises'
-import { type RunRow, StoreError } from '../audit/record/store.ts'
+import type { RunRow } from '../audit/record/store.ts'
 import { type Content, html } from '../audit/report/markup.ts'
 import { OutputTail, outputText } from '../audit/report/output-tail.ts'
 import { isOfStep, type LogEntry, type OutputEntry, RunLog } from '../audit/report/run-log.ts'
@@ -9,24 +8,15 @@ import { page, runPath } from '../audit/site/frame.ts'
 import type { SiteResponse } from '../audit/site/response.ts'
 import { noSuchRun } from '../audit/site/run.ts'
 import type { RunSnapshot } from '../client/run.ts'
-import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { isJsonMap, type Json } from '../dsl/util/json.ts'
 import { consolePage } from '../views/pages/run-page.ts'
+import { findVisibleRun, readWithin } from './run-in-log.ts'
 import type { Visit } from './visit.ts'
-
-/** Finds a run in the audit log. Only those who can read its events there get it. */
-async function findVisible({ store, may }: Visit, name: string): Promise<RunRow | undefined> {
-  const [row] = (await store.runs({ run: name, limit: 1 })).runs
-  const { runbook, cluster } = row?.began ?? {}
-  return runbook !== undefined && may('look', chatTargetOf({ runbook, cluster })) ? row : undefined
-}
 
 /** The runs that are being watched, so that each refresh reads only their new events. */
 const tails = new Map<string, OutputTail>()
 
-async function readTail(visit: Visit, name: string): Promise<readonly OutputEntry[]> {
-  const row = await findVisible(visit, name)
-  if (!row) return []
+async function readTail(visit: Visit, row: RunRow): Promise<readonly OutputEntry[]> {
   const tail = tails.get(row.run) ?? new OutputTail(row.run, 20)
   tails.delete(row.run)
   if (tails.set(row.run, tail).size > 100) tails.delete(tails.keys().next().value ?? '')
@@ -34,13 +24,10 @@ async function readTail(visit: Visit, name: string): Promise<readonly OutputEntr
   return tail.lines
 }
 
-/** The newest output, for the page of a run. A slow audit log must not hide the run's question. */
-export async function latestOutputHtml(visit: Visit, { id, status }: RunSnapshot): Promise<Content> {
-  const reading = readTail(visit, status?.run.key ?? id).catch((error: unknown) => {
-    if (!(error instanceof StoreError)) throw error
-  })
-  const lines = await Promise.race([reading, sleep(2000, undefined, { ref: false })])
-  if (lines === undefined)
+/** The newest output, for the page of a run. */
+export async function latestOutputHtml(visit: Visit, run: RunSnapshot): Promise<Content> {
+  const lines = (await readWithin(visit, run, (row) => readTail(visit, row))) ?? []
+  if (lines === 'unknown')
     return html`<p class="note">The output is unknown: the audit log is not responding.</p>`
   return (
     lines.length > 0 &&
@@ -65,7 +52,7 @@ const [mostEntries, mostCharacters] = [2000, 500_000]
 /** Shows the log of a run: its variables, and each step's inputs, output and result. */
 export async function logsPage(visit: Visit, name: string): Promise<SiteResponse> {
   const { fields, connection } = visit
-  const row = await findVisible(visit, name)
+  const row = await findVisibleRun(visit, name)
   if (!row) return noSuchRun(name)
   const [step, from] = [fields.text('step'), Math.max(0, Math.trunc(Number(fields.text('from'))) || 0)]
   const [variables, { entries, hasMore }] = await Promise.all([

@@ -1,25 +1,21 @@
-import { type Content, html } from '../audit/report/markup.ts'
+import { type Content, html, markupText } from '../audit/report/markup.ts'
+import { sha256 } from '../audit/record/chain.ts'
 import { page, runPath } from '../audit/site/frame.ts'
-import type { Page, SiteResponse } from '../audit/site/response.ts'
-import { boundTo, cancelRun, confirmDecision, decide } from '../client/decide.ts'
-import { Rejected } from '../client/errors.ts'
+import type { Query } from '../audit/site/request.ts'
+import type { Page } from '../audit/site/response.ts'
 import { describeRun, listRuns, type RunSnapshot } from '../client/run.ts'
 import { standingText } from '../dsl/inventory/member-status.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
-import { decisionNames } from '../dsl/policy/decision-names.ts'
 import { elapsed } from '../dsl/util/duration.ts'
-import { defined } from '../dsl/util/json.ts'
 import { availabilityLines } from '../views/availability.ts'
 import { consolePage } from '../views/pages/run-page.ts'
-import { recoveryHeadline } from '../views/recovery.ts'
-import { item, linesOf, textLines, title } from '../views/run/lines.ts'
-import { resultLines } from '../views/run/result.ts'
-import { shareOf, stepAppearances, stepNotes } from '../views/run/run.ts'
-import { valueIn } from './fields.ts'
-import { redirect } from './login.ts'
-import { linesHtml, live, membersHtml, reloading } from './markup.ts'
+import { item, linesOf, textLines } from '../views/run/lines.ts'
+import { detailLines, resultLines } from '../views/run/result.ts'
+import { linesHtml, live, membersHtml, problemHtml, reloading } from './markup.ts'
 import { questionHtml } from './question.ts'
+import { decisionsHtml } from './run-decisions.ts'
 import { latestOutputHtml } from './run-output.ts'
+import { stepsHtml } from './run-steps.ts'
 import type { Visit } from './visit.ts'
 import { unconfirmedText } from '../views/run/unconfirmed.ts'
 import { isBeforeStart, listedState } from '../views/run/headline.ts'
@@ -38,7 +34,13 @@ export async function readRun({ connection }: Visit, id: string): Promise<RunSna
 /** A run's cluster is only known once a worker has loaded the run. */
 const isLoading = ({ open, status }: RunSnapshot): boolean => open && status?.run.hash === ''
 
-export async function livePage(visit: Visit, id: string): Promise<Page> {
+/** Shows a run below the reason why the user's decision was refused. The same question keeps what they entered. */
+export async function refusedOnRunPage(visit: Visit, id: string, why: string): Promise<Page> {
+  const shown = await livePage(visit, id, visit.fields)
+  return { ...shown, status: 409, content: [problemHtml(why), shown.content] }
+}
+
+export async function livePage(visit: Visit, id: string, sent?: Query): Promise<Page> {
   const run = await readRun(visit, id)
   const { open, status, sight, link, startedMs, by = '' } = run
   const isUnloaded = (status?.run.hash ?? '') === '' && run.cluster === undefined
@@ -49,25 +51,28 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
       reloading,
     ])
   const nowMs = Date.now()
-  const { headline, state, requester, reach, situation, silence, steps, ...layout } = runLayout(run)
-  const result = [...situation, ...silence, ...resultOf(run)]
-  const part = open ? live : (_name: string, content: Content) => content
+  const layout = runLayout(run)
+  const { headline, state, requester, reach, steps } = layout
+  const part: (name: string, content: Content, version?: string) => Content = open
+    ? live
+    : (_name: string, content: Content) => content
+  const entered = sent?.text('ask') === String(status?.view.waiting?.ask) ? sent : undefined
+  const questionVersion = sha256(markupText(html`${questionHtml(visit, run)}`))
+  const [decisions, output] = await Promise.all([decisionsHtml(visit, run), latestOutputHtml(visit, run)])
   return page(layout.title, [
     html`<div role="status">
       ${part('state', [linesHtml(headline), html`<p class="lead"><span class="badge ${state.tone}">${state.word}</span></p>`])}
     </div>`,
     part('unconfirmed', unconfirmedHtml(visit, run)),
-    part('question', questionHtml(visit, run)),
-    part('result', [
-      result.length > 0 && html`<div class="card">${linesHtml(result)}</div>`,
-      await startedBy(visit, run),
-    ]),
+    part('question', questionHtml(visit, run, { entered }), questionVersion),
+    part('result', [resultHtml(run, layout), await startedBy(visit, run)]),
+    part('decisions', decisions),
     part(
       'members',
       open && sight && [html`<h2>${standingText(sight, nowMs)}</h2>`, membersHtml(sight.members, nowMs)],
     ),
-    part('steps', steps.all.length > 0 && html`<div class="card">${stepsHtml(steps, run, nowMs)}</div>`),
-    part('output', await latestOutputHtml(visit, run)),
+    part('steps', steps.all.length > 0 && stepsHtml(steps, run, nowMs)),
+    part('output', output),
     part('controls', controlsOf(visit, run)),
     part(
       'time',
@@ -82,17 +87,37 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
       <a href="${runPath(status?.run.key ?? id)}">Report</a>
       ${link && html`<a href="${link}">Open in the Temporal UI</a>`}
     </nav>`,
-    open && status?.view.waiting === undefined && reloading,
+    open && status?.view.waiting === undefined && !sent && reloading,
   ])
 }
 
-const resultOf = ({ open, ending, recovery, availability }: RunSnapshot) =>
-  linesOf(
-    recovery && title(recoveryHeadline(recovery)),
-    ending && ending.phase !== 'done' && textLines(ending.message),
-    resultLines(ending?.phase === 'done' ? ending.result.outputs : {}, recovery),
-    !open && availability && availabilityLines(availability).map((line) => item(line)),
+/** Shows what is now true and what is left to do, with the other outputs in the details. */
+function resultHtml({ open, ending, recovery, availability }: RunSnapshot, layout: RunLayout): Content {
+  const outputs = ending?.phase === 'done' ? ending.result.outputs : {}
+  const measured = !open && availability && availabilityLines(availability).map((line) => item(line))
+  const result = linesOf(
+    layout.situation,
+    layout.silence,
+    layout.cause !== '' && textLines(layout.cause),
+    resultLines(outputs, recovery),
+    // A recovery's result has its outage.
+    !recovery && measured,
   )
+  const details = linesOf(detailLines(outputs, recovery), recovery && measured)
+  return (
+    result.length + details.length > 0 &&
+    html`<div class="card">
+      ${linesHtml(result)}
+      ${
+        details.length > 0 &&
+        html`<details id="outputs">
+          <summary>Details: all outputs</summary>
+          ${linesHtml(details)}
+        </details>`
+      }
+    </div>`
+  )
+}
 
 /** Links to the runs that an incident started, because those runs may need decisions while the incident waits. */
 async function startedBy({ connection }: Visit, { id, thread, open }: RunSnapshot): Promise<Content> {
@@ -104,48 +129,6 @@ async function startedBy({ connection }: Visit, { id, thread, open }: RunSnapsho
       html`<p class="lead">
         <a href="${consolePage('', 'live', run.id)}">Follow the ${run.runbook} run</a>: ${listedState(run)}
       </p>`,
-  )
-}
-
-const mostSteps = 300
-
-function stepsHtml(
-  { all, current, finished, working, around }: RunLayout['steps'],
-  { progress }: RunSnapshot,
-  nowMs: number,
-): Content {
-  const progressTexts = progress.map(({ text }) => text).filter(Boolean)
-  const list = (steps: typeof all) =>
-    html`<ol class="steps">
-      ${steps.map((step) => {
-        const { sign, tone } = stepAppearances[step.status]
-        const notes = stepNotes(step, step === working ? progressTexts.join(', ') : '', nowMs)
-        const row = [
-          ' '.repeat(3 * Math.min(step.depth, 4)),
-          html`<span class="${tone}" role="img" aria-label="${step.status}">${sign}</span>`,
-          ` ${step.summary} `,
-          html`<span class="aside">${notes.join(', ')}</span>`,
-        ]
-        return html`<li><span class="exact">${row}</span>${step === working && progress.map(barOf)}</li>`
-      })}
-    </ol>`
-  return [
-    html`<h2>Steps: ${finished.length} of ${all.length}</h2>`,
-    list(current.slice(0, 30)),
-    html`<details id="steps">
-      <summary id="all-steps">All steps</summary>
-      ${list(around(all, mostSteps).shown)}
-    </details>`,
-  ]
-}
-
-function barOf(progress: RunSnapshot['progress'][number]): Content {
-  const share = shareOf(progress)
-  return (
-    share &&
-    html`<div>
-      <progress max="100" value="${share.percent}" aria-label="Progress"></progress> ${share.amounts}
-    </div>`
   )
 }
 
@@ -174,51 +157,4 @@ function controlsOf({ may }: Visit, run: RunSnapshot): Content {
     ${status.paused && !status.cancelRequested && html`<button class="danger" name="decision" value="cancel">Cancel without rollback</button>`}
     ${(status.queuedBehind ?? (status.view.phase === 'scheduled' && !status.paused)) && html`<button class="danger" name="decision" value="cancel">Cancel</button>`}
   </form>`
-}
-
-/** Sends a decision for the question that the user saw. */
-export async function decideOnRun(visit: Visit, id: string): Promise<SiteResponse> {
-  const { connection, fields, by } = visit
-  const run = await readRun(visit, id)
-  const { waiting } = run.status?.view ?? {}
-  const back = redirect(consolePage('', 'live', id))
-  const unsigned = fields.text('unsigned')
-  if (unsigned !== undefined) {
-    visit.require('decide', chatTargetOf(run))
-    await confirmDecision(connection, id, run.status, { number: Number(unsigned), by, door: 'console' })
-    return back
-  }
-  const reload = fields.text('decision') === 'reload' || undefined
-  if (reload) visit.require('run', chatTargetOf(run))
-  const decision = reload
-    ? 'retry'
-    : [...decisionNames, 'cancel' as const].find((name) => name === fields.text('decision'))
-  if (decision === undefined) throw new Rejected('The form does not specify a decision. Nothing was changed.')
-  visit.require(waiting?.approval?.request ? 'run' : 'decide', chatTargetOf(run))
-  if (decision === 'cancel') return cancelRun(connection, id, by).then(() => back)
-  const isAnswer = decision !== 'pause' && decision !== 'resume'
-  if (
-    isAnswer &&
-    (String(waiting?.ask) !== fields.text('ask') || run.status?.run.hash !== fields.text('hash'))
-  )
-    throw new Rejected(
-      'That question is no longer open. Nothing was changed. Go back to see the current state of the run.',
-    )
-  const [comment, typed] = [fields.text('comment'), fields.text('typed')]
-  const value =
-    decision === 'answer' && waiting?.approval?.answer
-      ? valueIn(fields, 'value', waiting.approval.answer)
-      : undefined
-  const argument = {
-    ...(isAnswer && boundTo(run.status)),
-    by,
-    door: 'console',
-    ...defined({ comment, typed: decision === 'confirm' ? typed : undefined, value, reload }),
-  }
-  const { isEdited, message } = await decide(connection, id, decision, argument)
-  if (!isEdited) return back
-  return page('Files have been edited', [
-    html`<div class="card">${linesHtml(textLines(message))}</div>`,
-    html`<p><a href="${consolePage('', 'live', id)}">Back to the run</a></p>`,
-  ])
 }

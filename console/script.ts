@@ -1,11 +1,13 @@
 /**
  * The console's only script; the console also works without it. It polls the page and replaces the `data-live` parts
  * that have changed. Buttons in a new part are disabled for a second, so that a click meant for the old part does not
- * make a decision. It also starts a check of each cluster marked `data-stale`, at most twice a minute.
+ * make a decision. It also starts a check of each cluster marked `data-stale`, at most twice a minute. Replacing
+ * the history entry keeps a reload from sending a refused form again.
  */
 export const script = `
+history.replaceState(null, '', location.href)
 const parts = (page) => new Map([...page.querySelectorAll('[data-live]')].map((part) => [part.dataset.live, part]))
-const contentOf = (part) => part.innerHTML.replace(/(<time[^>]*>)[^<]*/g, '$1')
+const contentOf = (part) => part.dataset.version ?? part.innerHTML.replace(/(<time[^>]*>)[^<]*/g, '$1')
 const known = new Map([...parts(document)].map(([name, part]) => [name, contentOf(part)]))
 const notice = document.querySelector('main').insertBefore(document.createElement('p'), document.querySelector('.title').nextSibling)
 notice.className = 'bad state'

@@ -10,7 +10,7 @@ import { canonicalName } from '../dsl/policy/person.ts'
 import { governs, type Policy } from '../dsl/policy/policy.ts'
 import type { Ability } from '../dsl/policy/rules.ts'
 import { policyFor } from '../dsl/policy/vouched.ts'
-import type { Program } from '../dsl/program/program.ts'
+import type { ListedProgram } from '../dsl/program/listing.ts'
 import type { Entrance, Session } from './login.ts'
 import { findUnavailableStep } from '../dsl/inventory/availability.ts'
 import { accessOf } from '../dsl/inventory/sections.ts'
@@ -22,7 +22,7 @@ export interface ConsoleParts extends Entrance, Pick<SiteOptions, 'ui' | 'verify
   readonly store: Archive
   readonly files: {
     /** The runbooks without errors, by name. */
-    programs(): Promise<ReadonlyMap<string, Program>>
+    programs(): Promise<ReadonlyMap<string, ListedProgram>>
     actions(): Promise<Catalogue>
     inventory(): Promise<Inventory>
     policy(): Promise<Policy | undefined>

@@ -7,7 +7,7 @@ import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { withCluster } from '../views/run/run.ts'
 import { live } from './markup.ts'
-import { choicesFor, questionHtml } from './question.ts'
+import { isWaitingFor, questionHtml } from './question.ts'
 import { readRun } from './run-page.ts'
 import type { Visit } from './visit.ts'
 import { listedState } from '../views/run/headline.ts'
@@ -38,9 +38,7 @@ let reading: ReturnType<typeof readOpenRuns> | undefined
 
 async function readQuestions(visit: Visit) {
   const found = await (reading ??= readOpenRuns(visit).finally(() => (reading = undefined)))
-  const mine = found.read.filter(
-    (run) => visit.may('look', chatTargetOf(run)) && choicesFor(visit, run).length > 0,
-  )
+  const mine = found.read.filter((run) => visit.may('look', chatTargetOf(run)) && isWaitingFor(visit, run))
   return { ...found, mine }
 }
 
@@ -55,7 +53,7 @@ export async function waitingCount(visit: Visit): Promise<Content> {
   return unknown > 0 && html`<span class="badge" title="The questions could not be counted">?</span>`
 }
 
-/** Renders the questions that this user can answer, oldest first, and the other active runs. */
+/** Renders the questions that wait for this user, oldest first, and the other active runs. */
 export async function waitingPage(visit: Visit): Promise<Page> {
   const { open, read, mine, unknown } = await readQuestions(visit)
   const others = open
@@ -63,7 +61,7 @@ export async function waitingPage(visit: Visit): Promise<Page> {
     .filter((run) => visit.may('look', chatTargetOf(run)) && !mine.some(({ id }) => id === run.id))
   return page('Waiting for me', [
     live('mine', [
-      mine.map((run) => questionHtml(visit, run, titleOf(run))),
+      mine.map((run) => questionHtml(visit, run, { heading: titleOf(run) })),
       unknown > 0
         ? html`<p class="warn">Questions from ${counted(unknown, 'more run')} were not loaded.</p>`
         : mine.length === 0 && html`<p>Nothing is waiting for you.</p>`,

@@ -68,6 +68,7 @@ section>h2:first-child,.card h2{margin-top:0}
 .beside{display:flex;flex-wrap:wrap;gap:0 2rem;align-items:start}.beside>*{flex:1 1 18rem}.beside>form{flex:2 1 30rem}
 .card.ask{max-width:48rem}
 .card.ask{border:2px solid #dd9a0b}.card.ask>p{font-size:1.08rem}
+.card.ask>p.bad{font-weight:600;background:var(--bad-bg);border-left:4px solid;border-radius:0 6px 6px 0;padding:.35rem .6rem}
 .box{color:inherit;border-left:4px solid var(--tone,var(--line));background:var(--tone-bg,var(--shade));border-radius:0 6px 6px 0;padding:.4rem .9rem;margin:.7rem 0}
 .box h3{margin-top:.2rem}
 .tiles,.grid{display:grid;grid-template-columns:repeat(auto-fit,minmax(13rem,1fr));gap:1rem;margin:1rem 0}
@@ -96,13 +97,13 @@ form.filter{display:grid;grid-template-columns:repeat(auto-fill,minmax(11rem,1fr
 label{display:block;font-size:.92em;color:var(--muted)}
 input,select,button,a.button{font:inherit;color:var(--text);background:var(--bg);border:1px solid var(--read);border-radius:6px;padding:.3rem .6rem;width:100%;min-width:0;min-height:2.4rem}
 input[type=checkbox]{width:1.15rem;height:1.15rem;min-height:0;margin:.1rem 0 0}
-:user-invalid{border-color:var(--bad)}
+:user-invalid,[aria-invalid]{border-color:var(--bad)}
 button,a.button{width:auto;cursor:pointer;padding:.3rem 1rem;font-weight:500;text-decoration:none;align-content:center}button:disabled{opacity:.6}
 button:hover,a.button:hover{border-color:var(--link)}
 button.main{background:var(--link);border-color:var(--link);color:var(--bg);font-weight:600}button.danger{color:var(--bad);border-color:var(--bad)}
 .actions{display:flex;flex-wrap:wrap;gap:.6rem;align-items:center;margin:.6rem 0}
 .field{max-width:46rem;margin:.9rem 0}.field>label,legend{color:inherit;font-weight:600;font-size:1em;margin-bottom:.2rem}.field .note{margin:.2rem 0}
-dl.row dt::first-letter,.ask h2::first-letter,.field>label::first-letter,legend::first-letter{text-transform:uppercase}
+.field>label::first-letter,legend::first-letter{text-transform:uppercase}
 fieldset{border:0;padding:0;min-width:0}fieldset.choice{border:1px solid var(--line);border-radius:8px;padding:0 1rem;margin:.6rem 0}.choice>legend{padding:0 .4rem}
 .field .option{display:inline-flex;gap:.4rem;align-items:center;min-height:2rem;margin-right:1rem;font-weight:400}
 .pair{display:flex;flex-wrap:wrap;gap:.5rem}.pair>*{flex:1 1 14rem}

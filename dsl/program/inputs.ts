@@ -185,10 +185,13 @@ function shown(raw: unknown): string {
 }
 
 function boundsProblem(spec: InputSpec, value: Json): string | undefined {
-  const { pattern, min, max } = spec
+  const { pattern, min, max, description } = spec
   if (pattern !== undefined && typeof value === 'string') {
     if (value.length > maxMatchedLength) return `must be at most ${maxMatchedLength} characters`
-    if (!patternOf(pattern).isWhole(value)) return `must match ${pattern}`
+    if (!patternOf(pattern).isWhole(value))
+      return description === ''
+        ? `must match ${pattern}`
+        : `cannot be ${value === '' ? 'empty' : shown(value)} (${description.trim()}). It must match ${pattern}`
   }
   const size = typeof value === 'string' || Array.isArray(value) ? value.length : value
   if (typeof size !== 'number') return undefined

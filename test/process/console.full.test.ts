@@ -38,6 +38,7 @@ name: prints
 title: Print while working
 inputs:
   until: { type: string }
+  only: { type: hosts, default: 'h*' }
 steps:
   - set: { mode: gentle }
   - id: work
@@ -50,6 +51,13 @@ steps:
         echo careful >&2
         until [ -e "$UNTIL" ]; do sleep 0.1; done
         echo two
+`
+
+const fails = `runbook: 1
+name: fails
+title: Fail to greet
+steps:
+  - { name: 'h2: greet', uses: host.run.change, with: { host: h2, run: 'echo no answer >&2; exit 7' } }
 `
 
 /**
@@ -101,19 +109,23 @@ steps:
     const page = await context.newPage()
     page.setDefaultTimeout(90_000)
     await page.goto(`${url}${path}`)
+    await signIn(page, name)
+    return page
+  }
+  async function signIn(page: Page, name: string): Promise<void> {
     await page.fill('[name=login]', name)
     await page.fill('[name=password]', 'any')
     await page.getByRole('button', { name: 'Sign-in' }).click()
     await page.getByRole('button', { name: 'Continue' }).click()
     await page.waitForURL(`${url}/**`)
-    return page
   }
   const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true })
   const textOf = (page: Page) => page.locator('main').innerText()
 
-  async function expectUsable(page: Page, name: string): Promise<void> {
+  async function expectUsable(page: Page, name: string, hasScript = true): Promise<void> {
     await shot(page, `console-${name}.png`)
-    if (inCampaign || name === 'question-phone') expect(await accessibilityProblems(page)).toEqual([])
+    if (hasScript && (inCampaign || name === 'question-phone'))
+      expect(await accessibilityProblems(page)).toEqual([])
     expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true)
   }
 
@@ -149,6 +161,7 @@ steps:
     mkdirSync(join(directory, 'runbooks'))
     writeFileSync(join(directory, 'runbooks/asks.yaml'), asks)
     writeFileSync(join(directory, 'runbooks/prints.yaml'), prints)
+    writeFileSync(join(directory, 'runbooks/fails.yaml'), fails)
     const shared = {
       QUORATE_POLICY: join(directory, 'policy.yaml'),
       QUORATE_RUNBOOKS: join(directory, 'runbooks'),
@@ -215,6 +228,62 @@ steps:
     await button(page, 'Done').press('Enter')
     await page.getByText('2027-03-01T02:00:30Z').waitFor()
     expect(await textOf(page)).toMatch(/done.*etcd-2\s+2027-03-01T02:00:30Z\s+h3.*ada \(verified\)/s)
+  })
+
+  test('runbooks are searched without script, and a refused form keeps its input', async () => {
+    const page = await logIn('ada', '/runbooks', { ...phone, javaScriptEnabled: false })
+    expect(await textOf(page)).toMatch(/^(?!.*etcd-accept-loss).*etcd-recover/s)
+    await expectUsable(page, 'runbooks-phone', false)
+    await page.getByLabel('Search').fill('ACCEPT loss')
+    await button(page, 'Search').click()
+    await page.getByText('etcd-accept-loss').waitFor()
+    await page.goto(`${url}/runbooks/etcd-rolling-upgrade`)
+    await page.getByLabel('version').fill('latest')
+    await button(page, 'Plan').click()
+    expect(await page.getByRole('alert').innerText()).toContain('cannot be "latest" (The full version')
+    expect(await page.getByLabel('version').inputValue()).toBe('latest')
+    await expectUsable(page, 'invalid-phone', false)
+    // Only the worker checks the names of hosts.
+    await page.goto(`${url}/runbooks/prints`)
+    await page.getByLabel('until').fill('/kept')
+    await page.getByText('More inputs').click()
+    await page.getByLabel('only').fill('h9')
+    await button(page, 'Plan').click()
+    expect(await page.getByRole('alert').innerText()).toContain('h9')
+    expect(await page.getByLabel('until').inputValue()).toBe('/kept')
+    await page.close()
+  })
+
+  test('a decision that is sent twice reports the first, and the finished run says who decided what', async () => {
+    const ada = await logIn('ada', '/runbooks/fails', phone)
+    await button(ada, 'Plan').click()
+    await button(ada, /^Start/).waitFor()
+    const plan = ada.url()
+    await button(ada, /^Start/).click()
+    await button(ada, 'Retry').waitFor()
+    expect(await ada.locator('.ask h2').innerText()).toBe('h2: greet failed')
+    await expectUsable(ada, 'failure-phone')
+    const path = new URL(ada.url()).pathname
+    const form = `decision=retry&ask=1&hash=${await ada.inputValue('[name=hash]')}&comment=once+more`
+    const grace = await logIn('grace', path, { javaScriptEnabled: false })
+    const headers = { cookie: await cookieOf(ada), origin: url }
+    const twice = await Promise.all([post(path, headers, form), post(path, headers, form)])
+    expect([...twice, await post(path, headers, form)]).toEqual([303, 303, 303])
+    await button(grace, 'Abort').click()
+    expect(await grace.getByRole('alert').innerText()).toMatch(/ada.*retr|retr.*ada/s)
+    await expectUsable(grace, 'second-decision', false)
+    await ada.locator('[name=ask][value="2"]').waitFor({ state: 'attached' })
+    await ada.getByLabel('Comment').fill('no use')
+    await button(ada, 'Abort').click()
+    await ada.locator('main:not(:has([data-live]))').waitFor()
+    expect(await textOf(ada)).toMatch(
+      /h2: greet failed.*ada \(verified\): retry, “once more”.*ada \(verified\): abort, “no use”/s,
+    )
+    await expectUsable(ada, 'aborted-phone')
+    await ada.goto(plan)
+    expect(await textOf(ada)).toMatch(/^(?!.*Ready to run).*This plan was started by ada/s)
+    await expectUsable(ada, 'used-plan-phone')
+    await Promise.all([ada.close(), grace.close()])
   })
 
   test('what a step prints appears as text on the pages and in `quorate logs`, for those who can view the run', async () => {
@@ -364,9 +433,13 @@ steps:
     expect(await button(ada, 'Approve').count()).toBe(0)
     expect(await textOf(ada)).toMatch(/quorate approve \S+ --ask 1 --emergency/)
 
+    expect(await ada.locator('.count').count()).toBe(0)
+
     const path = new URL(ada.url()).pathname
     const [grace, bob] = [await logIn('grace', path, phone), await logIn('bob', path)]
     expect(await textOf(grace)).toMatch(/demo has lost quorum.*Proposed: .*Data loss: .*No rollback/s)
+    expect(await grace.locator('.ask button:visible').allInnerTexts()).toEqual(['Approve', 'Reject'])
+    expect(await grace.locator('.ask > p.bad').first().innerText()).toMatch(/^Data loss: /)
     expect((await button(grace, 'Approve').boundingBox())?.y).toBeLessThan(700)
     expect(await textOf(bob)).toContain('does not allow you to answer')
     await expectUsable(grace, 'question-phone')
@@ -400,8 +473,12 @@ steps:
 
     await button(grace, 'Approve').click()
     // The page reloads once the run has finished, and then has no live parts.
-    await ada.locator('main:not(:has([data-live]))').getByText('Recovery from quorum loss.').waitFor()
+    await ada.locator('main:not(:has([data-live]))').getByText('Write outage').first().waitFor()
     await expectUsable(ada, 'done')
+    expect(await textOf(ada)).toContain('grace (verified): approve')
+    await grace.goto(url)
+    expect(await textOf(grace)).toMatch(/Backup in doubt.*3 of 3.*etcd-recover: done/s)
+    await expectUsable(grace, 'repaired-phone')
     await ada.getByRole('link', { name: 'Cluster demo' }).click()
     await ada.getByText('1 member can fail without losing quorum').waitFor()
     expect(await eventually(() => client.get('kept').string())).toBe('yes')
@@ -438,7 +515,12 @@ steps:
   })
 
   test('neither a name nor a group gives a role that the console may not vouch for', async () => {
-    expect(await textOf(await logIn('eve'))).toContain('not in any group that has a role in the policy')
+    const page = await logIn('eve', '/', phone)
+    expect(await textOf(page)).toContain('not in any group that has a role in the policy')
+    await expectUsable(page, 'refused-phone')
+    await page.getByRole('link', { name: 'Log in as another user' }).click()
+    await signIn(page, 'bob')
+    await button(page, 'Log out bob').waitFor()
   })
 
   test('a copy of the cookie is dead after a logout, also on a second console', async () => {
@@ -466,6 +548,7 @@ steps:
     const link = `${origin}?token=${readFileSync(join(world.directory, 'state/console.token'), 'utf8')}`
     const page = await browser.newPage(phone)
     for (const wrong of [origin, `${link}x`]) expect((await page.goto(wrong))?.status()).toBe(401)
+    await expectUsable(page, 'token-phone')
     await page.goto(link)
     expect(page.url()).toBe(origin)
     await page.goto(`${origin}runbooks/etcd-migrate-node`)

@@ -75,7 +75,7 @@ withBrowser('the Temporal UI as the only client', () => {
       .filter({ hasText: `${runbook}: ` })
       .getByRole('link', { name: verb, exact: true })
     const anchor = details().getByRole('link', { name: link, exact: true }).or(inCatalogue)
-    const input = await anchor.locator('xpath=following-sibling::code').innerText()
+    const input = await anchor.locator('xpath=following-sibling::code[1]').innerText()
     const [form] = await Promise.all([page.context().waitForEvent('page'), anchor.click()])
     const editor = form.locator('[contenteditable=true]').first()
     await editor.click()
@@ -121,9 +121,7 @@ withBrowser('the Temporal UI as the only client', () => {
     async () => {
       await openDetails('quorate-START-HERE', /etcd-1 on h1/)
       await shot(page, 'ui-catalogue.png')
-      const plan = await start('Plan etcd-migrate-node', (input) =>
-        JSON.stringify({ runbook: 'etcd-migrate-node', inputs: { ...JSON.parse(input), '@run': undefined } }),
-      )
+      const plan = await start('Plan etcd-migrate-node', (input) => input)
       await runWithId(world.connection, plan).handle.result()
       await openDetails(plan, /Ready to run\./)
       await shot(page, 'ui-plan.png')
@@ -151,7 +149,7 @@ withBrowser('the Temporal UI as the only client', () => {
 
   campaignTest('an inspection leads to the recovery, which needs a name', async () => {
     await loseQuorum()
-    await openDetails('quorate-START-HERE', /The cluster has lost quorum/)
+    await openDetails('quorate-START-HERE', /Main runbooks/)
     const inspection = runWithId(world.connection, await start('Start etcd-inspect', signed))
     await inspection.result()
     const { runId } = await inspection.handle.describe()
@@ -169,7 +167,7 @@ withBrowser('the Temporal UI as the only client', () => {
 
   test('a cluster is recovered, and its requester has a name and cannot approve', async () => {
     await loseQuorum()
-    await openDetails('quorate-START-HERE', /The cluster has lost quorum/)
+    await openDetails('quorate-START-HERE', /Main runbooks/)
     const run = runWithId(
       world.connection,
       await start('Start etcd-recover', (input) => signed(input).replace('{', '{"stable":"500ms",')),
@@ -214,6 +212,39 @@ withBrowser('the Temporal UI as the only client', () => {
   ])('the options %j are refused with the way out', async (more, message) => {
     const run = await startRun(world.connection, 'etcd-backup', { cluster: 'demo', ...more }, {})
     expect((await failureOf(run.handle)).message).toMatch(message)
+  })
+
+  campaignTest('a run with invalid input is among all runs, and its message can be copied', async () => {
+    const run = await startRun(world.connection, 'etcd-backup', { cluster: 'demo', by: 'ada' }, {})
+    await failureOf(run.handle)
+    await openDetails(run.id, /"@run": ?\{"by"/)
+    await shot(page, 'ui-invalid.png')
+    await openDetails('quorate-START-HERE', /All runs/)
+    const all = await details().getByRole('link', { name: 'All runs' }).getAttribute('href')
+    await goTo(new URL(all ?? '', page.url()).href)
+    await page.getByRole('link', { name: run.id, exact: true }).first().waitFor()
+    expect(await page.getByRole('link', { name: 'quorate-START-HERE' }).count()).toBe(0)
+    await shot(page, 'ui-all-runs.png')
+  })
+
+  campaignTest('a run that was reset says that it cannot continue', async () => {
+    const run = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, { by: 'ada' })
+    await run.result()
+    const events = (await run.handle.fetchHistory()).events ?? []
+    const { client, namespace } = world.connection
+    await client.workflowService.resetWorkflowExecution({
+      namespace,
+      workflowExecution: { workflowId: run.id },
+      workflowTaskFinishEventId:
+        events.filter((one) => one.workflowTaskCompletedEventAttributes)[1]?.eventId ?? null,
+      requestId: 'reset',
+    })
+    await openDetails(run.id, /was reset in Temporal and cannot continue/)
+    await shot(page, 'ui-reset.png')
+    await client.workflow
+      .getHandle(run.id)
+      .terminate()
+      .catch(() => undefined)
   })
 
   campaignTest('the catalogue comes back after somebody has ended it', async () => {

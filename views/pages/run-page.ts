@@ -51,3 +51,7 @@ export const withoutHelpers = [
 ]
   .map((type) => `WorkflowType != "${type}"`)
   .join(' AND ')
+
+/** A Temporal query for all runs. It needs no search attribute, which a run with invalid input never sets. */
+export const runsQuery = (taskQueue: string): string =>
+  `TaskQueue = ${JSON.stringify(taskQueue)} AND ${withoutHelpers} AND WorkflowType != "quoratePlan"`

@@ -83,7 +83,7 @@ function waitedFor(approval: Approval | undefined): string {
 const memberStopped: RefusalCode = 'member-stopped'
 const hookFailed: RefusalCode = 'hook-failed'
 
-const verdicts = {
+export const failureVerdicts = {
   failed: 'failed',
   unknown: 'may or may not have taken effect',
   refused: 'was refused',
@@ -93,7 +93,7 @@ function titleOf({ approval, failure: { summary, kind, guard, code } }: Waiting)
   if (approval?.window?.isPause) return withinRows(`Paused before: ${summary}`, 2)
   if (approval) return withinRows(`${approval.overrides === undefined ? '' : 'OVERRIDE: '}${summary}`, 2)
   if (code === memberStopped) return `${withinRows(summary, 2)}: failed`
-  return `${withinRows(summary, 2)} ${verdicts[kind]}${guard === undefined ? '' : ` by the guard "${guard}"`}`
+  return `${withinRows(summary, 2)} ${failureVerdicts[kind]}${guard === undefined ? '' : ` by the guard "${guard}"`}`
 }
 
 interface QuestionText {

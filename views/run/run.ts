@@ -91,7 +91,10 @@ export function shareOf(progress: Progress) {
 }
 
 type Situation = Partial<
-  Pick<RunStatus, 'paused' | 'queuedBehind' | 'cancelRequested' | 'untold' | 'scheduled' | 'laterQuestions'>
+  Pick<
+    RunStatus,
+    'paused' | 'queuedBehind' | 'cancelRequested' | 'untold' | 'scheduled' | 'laterQuestions' | 'isReset'
+  >
 > & {
   readonly view: Partial<Pick<RunStatus['view'], 'overrides' | 'warnings' | 'phase'>>
 }
@@ -100,10 +103,16 @@ const mostOverrides = 10
 
 /** Describes overridden guards, failed notifications, and why an active run is not progressing. */
 export function situationLines(
-  { view, paused, queuedBehind, cancelRequested, untold, scheduled, laterQuestions }: Situation,
+  { view, paused, queuedBehind, cancelRequested, untold, scheduled, laterQuestions, isReset }: Situation,
   isOpen: boolean,
 ): readonly Line[] {
   return linesOf(
+    isOpen &&
+      isReset &&
+      toned(
+        'bad',
+        'This run was reset in Temporal and cannot continue. Terminate it there, and start a new run.',
+      ),
     view.overrides
       ?.slice(-mostOverrides)
       .map(({ guard, by, comment, summary, refusal }) =>

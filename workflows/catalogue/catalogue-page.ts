@@ -1,15 +1,16 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { startPage, type UiPaths, runsPage, consolePage } from '../../views/pages/run-page.ts'
+import { startPage, type UiPaths, runsPage, runsQuery, consolePage } from '../../views/pages/run-page.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
-import type { InputSpec } from '../../dsl/program/input-spec.ts'
+import { expectedValue, type InputSpec } from '../../dsl/program/input-spec.ts'
 import { optionsToFillIn } from '../../dsl/program/run-options.ts'
-import { bySituation } from '../../dsl/program/situations.ts'
+import type { ListedProgram } from '../../dsl/program/listing.ts'
+import { type RunbookGroup, runbookGroups } from '../../views/runbook-groups.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import { idPlaceholder } from './catalogue-links.ts'
 import { countOf } from '../../dsl/util/text.ts'
 
 export interface CatalogueContent {
-  readonly programs: readonly Program[]
+  readonly programs: readonly ListedProgram[]
   readonly clusters: Inventory['clusters']
   /** Messages about anything that could not be read. */
   readonly problems: readonly string[]
@@ -18,40 +19,43 @@ export interface CatalogueContent {
   readonly consoleUrl?: string | undefined
 }
 
-/** Limits the page size, because Temporal rejects signals larger than 2 MiB. Each runbook takes about 0.5 kB. */
+/** Limits the page size, because Temporal rejects signals larger than 2 MiB. Each runbook takes about 1 kB. */
 const [mostRunbooks, mostClusters] = [300, 300]
 
 /** Renders the catalogue as Markdown. Text from runbooks and the inventory is escaped. */
 export function cataloguePage(content: CatalogueContent): string {
   const { programs, clusters, problems, ui, recordUrl, consoleUrl } = content
-  const shown = programs.slice(0, mostRunbooks)
-  const groups = bySituation(shown)
+  const inOrder = runbookGroups(programs).flatMap(({ runbooks }) => runbooks)
+  const groups = runbookGroups(inOrder.slice(0, mostRunbooks))
+  const others = groups.filter(({ listed }) => listed !== 'first')
   const all = Object.values(clusters)
+  const section = ({ title, runbooks }: RunbookGroup<Program>) => [
+    `### ${escaped(title)}`,
+    items(runbooks.map((program) => entry(program, all[0], ui, consoleUrl))),
+  ]
   const list = (query: string): string => `${runsPage(ui)}?query=${encoded(query)}`
   return [
     '# Quorate',
     [
       ...(consoleUrl === undefined ? [] : [`[**Open the web console**](${consoleUrl})`]),
       `[Runs waiting for a decision](${list('`QuorateState`="waiting" AND `ExecutionStatus`="Running"')})`,
-      `[All runs](${list('`QuorateRunbook` is not null')})`,
+      `[All runs](${list(runsQuery(ui.taskQueue))})`,
       ...(recordUrl === undefined ? [] : [`[Audit log](${recordUrl})`]),
     ].join(' · '),
     howTo,
     ...problems.map((problem) => `⚠ ${escaped(problem, 1000)}`),
-    ...groups.flatMap(([situation, some]) => [
-      `### ${escaped(situation)}`,
-      items(some.map((program) => entry(program, all[0], ui, consoleUrl))),
-    ]),
-    more(programs.length - mostRunbooks, 'runbook'),
+    ...groups.filter(({ listed }) => listed === 'first').flatMap(section),
     '## Clusters',
     items(all.slice(0, mostClusters).map(clusterText)),
     more(all.length - mostClusters, 'cluster'),
+    ...(others.length > 0 ? ['## More runbooks', ...others.flatMap(section)] : []),
+    more(programs.length - mostRunbooks, 'runbook'),
   ]
     .filter((part) => part !== '')
     .join('\n\n')
 }
 
-const howTo = `To start a runbook here, copy its input, click *Start* and paste the input into *Data*. Put your name in \`by\`. *Plan* takes ${codeSpan('{"runbook":"NAME","inputs":{…}}')}. A run's *User Metadata* tab shows its question and steps. \`quorate docs NAME\` lists all inputs.`
+const howTo = `To start a runbook here, copy the input beside *Start* or *Plan*, click that link and paste the input into *Data*. Put your name in \`by\`. A run's *User Metadata* tab shows its question and steps. \`quorate docs NAME\` lists all inputs.`
 
 const more = (count: number, noun: string): string =>
   count > 0 ? `${countOf(count, `more ${noun}`)} ${count === 1 ? 'is' : 'are'} not shown.` : ''
@@ -83,7 +87,17 @@ function entry(
     consoleUrl === undefined
       ? `**${escaped(name)}**`
       : `[**${escaped(name)}**](${consolePage(consoleUrl, 'runbooks', name)})`
-  return `${named}: ${escaped(title)}. [Plan](${link('quoratePlan', `plan-${name}`)}) · [Start](${link(name, name)}) with ${codeSpan(JSON.stringify({ ...example, ...(effect !== 'read' && optionsToFillIn) }), 2000)}`
+  const blanks = required
+    .filter(([input]) => ['""', '[]'].includes(JSON.stringify(example[input])))
+    .map(([input, spec]) => `Fill in ${codeSpan(input)}: ${escaped(spec.description || expectedValue(spec))}`)
+  const withInput = (input: object): string => `with ${codeSpan(JSON.stringify(input), 2000)}`
+  // Two spaces end a line inside a list item.
+  return [
+    `${named}: ${escaped(title)}`,
+    `[Start](${link(name, name)}) ${withInput({ ...example, ...(effect !== 'read' && optionsToFillIn) })}`,
+    `[Plan](${link('quoratePlan', `plan-${name}`)}) ${withInput({ runbook: name, inputs: example })}`,
+    ...blanks,
+  ].join('  \n  ')
 }
 
 /** Returns an example value of the right type. Only cluster, member and spare host names are real. */

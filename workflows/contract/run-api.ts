@@ -222,6 +222,8 @@ export interface RunStatus
   /** The remedy that holds this run's lock. */
   readonly lentTo?: Borrower
   readonly cancelRequested: boolean
+  /** Set if this execution comes from a reset in Temporal. Workers refuse its steps and decisions. */
+  readonly isReset?: true
   /** The channels that could not be notified of a question or the outcome, with the last error for each. */
   readonly untold?: NoticeResult['failed']
   readonly decisions?: Offered

@@ -11,6 +11,20 @@ export function escaped(text: string, longest = shortText): string {
   return plain.replace(/:\/\//g, '\\://').replace(/www\./gi, (match) => `${match.slice(0, 3)}\\.`)
 }
 
+/** A command of Quorate in backticks, or JSON. */
+const toCopy = /(`quorate [^`\n]+`|(?:"[^"\s<>]{1,40}": ?)?\{"[^\n<>]{0,500}\})/
+
+/** Escapes a message. What a reader would copy becomes code, because the Temporal UI curls quotation marks elsewhere. */
+export const escapedMessage = (text: string, longest: number): string =>
+  cut(text, longest)
+    .split(toCopy)
+    .map((part, at) =>
+      at % 2 === 1
+        ? codeSpan(part.replace(/^`|`$/g, ''), longest)
+        : `${part.startsWith(' ') ? ' ' : ''}${escaped(part, longest)}${/\S $/.test(part) ? ' ' : ''}`,
+    )
+    .join('')
+
 /** Formats flags as code, because the Temporal UI turns `--` into a dash everywhere else. */
 export const withFlagsAsCode = (markdown: string): string =>
   markdown.replace(/\\.|`[^`\n]*`|(?<=\s)(--[a-z][a-z-]*)(?=[\s=.,)]|$)/g, (text, flag?: string) =>

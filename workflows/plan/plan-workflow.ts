@@ -13,7 +13,7 @@ import { defined, isJsonMap, type Json } from '../../dsl/util/json.ts'
 import { messageOf, present } from '../../dsl/util/text.ts'
 import { withRequirements } from '../decisions/requirements.ts'
 import { whyNotInAdvance } from '../decisions/who-may.ts'
-import { escaped } from '../interpreter/escaped.ts'
+import { escapedMessage } from '../interpreter/escaped.ts'
 import { initialValues } from '../interpreter/initial-values.ts'
 import type { LockHolder } from '../contract/lock.ts'
 import type { HolderRequest, LoadedRun, LoadRequest } from '../contract/run-api.ts'
@@ -70,7 +70,7 @@ export async function quoratePlan(request?: Json): Promise<Plan> {
     return progress.plan
   } catch (error) {
     const end = asEndFailure(error)
-    setCurrentDetails(`**Planning failed.** ${escaped(messageOf(end), 1500)}`)
+    setCurrentDetails(`**Planning failed.** ${escapedMessage(messageOf(end), 1500)}`)
     throw end
   }
 }

@@ -28,12 +28,15 @@ test('a waiting run shows the failure and the possible decisions first', () => {
     waiting,
     steps: [
       step('look', { status: 'done', startedMs: 0, endedMs: 1500 }),
-      step('move', { status: 'running' }),
+      step('count', { status: 'done', role: 'check' }),
+      step('move', { status: 'running', role: 'phase' }),
       step('h1: stop etcd', { status: 'waiting', depth: 1, note: 'disk is full' }),
       step('last'),
     ],
   }
   expect(checklist({ title: 'Move a member', view })).toBe(`**Move a member**: awaiting a decision
+
+*If the status above is Terminated, the run has ended here and takes no decisions.*
 
 **h1: stop etcd failed**
 
@@ -130,6 +133,34 @@ test.each([
 ] as const)('%s', (phase, rest, line) => {
   expect(checklist({ title: 't', view: { phase, steps: [] }, ...rest })).toContain(line)
 })
+
+test('a data loss stands out', () => {
+  const brief = 'Proposed: restore.  \nData loss: all writes.  \nNo rollback.'
+  const consequences = [
+    { kind: 'change', text: 'restore.' },
+    { kind: 'loss', text: 'all writes.' },
+    { kind: 'undo', text: 'No rollback.' },
+  ] as const
+  const approval = { message: brief, markdown: '', brief, consequences }
+  const view: RunView = { phase: 'waiting', waiting: { ...waiting, approval }, steps: [] }
+  expect(checklist({ title: 't', view })).toContain(
+    'restore.  \n⚠ **Data loss: all writes.**  \nNo rollback.',
+  )
+})
+
+test('a run that was reset asks nothing', () => {
+  const made = checklist({ title: 't', view: { phase: 'waiting', waiting, steps: [] }, isReset: true })
+  expect(made).toMatch(/^\*\*t\*\*: reset\n\nThis run was reset in Temporal and cannot continue\./)
+  expect(made).not.toContain('retry')
+})
+
+test.each([
+  ['Pass "@run": {"by": "ada"}. Then *go*.', 'Pass `"@run": {"by": "ada"}`. Then \\*go\\*.'],
+  ['It must be {"inputs": {…}}.', 'It must be `{"inputs": {…}}`.'],
+  ['See `quorate runs --all` or `ls`.', 'See `quorate runs --all` or \\`ls\\`.'],
+])('text to copy is code: %s', (outcome, line) =>
+  expect(checklist({ title: 't', view: { phase: 'failed', steps: [] }, outcome })).toContain(line),
+)
 
 test('a long list shows the steps around the current one', () => {
   const steps = Array.from({ length: 500 }, (_, index) =>

@@ -4,7 +4,7 @@ import { cached } from '../../dsl/util/cached.ts'
 import { isoTime, present } from '../../dsl/util/text.ts'
 import { item, linesOf, text, textLines, title } from '../../views/run/lines.ts'
 import { type QuestionView, questionView } from '../../views/run/question.ts'
-import { stepAppearances, stepNotes } from '../../views/run/run.ts'
+import { isFinalPhase, stepAppearances, stepNotes } from '../../views/run/run.ts'
 import type { StepView, Waiting } from '../contract/ports.ts'
 import type { RunStatus } from '../contract/run-api.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
@@ -14,7 +14,7 @@ import { type RunLayout, runLayout } from '../../views/run/layout.ts'
 export interface ChecklistInput
   extends
     Pick<RunStatus, 'title' | 'view' | 'paused' | 'queuedBehind' | 'down' | 'unconfirmed'>,
-    Pick<RunStatus, 'scheduled' | 'laterQuestions'>,
+    Pick<RunStatus, 'scheduled' | 'laterQuestions' | 'isReset'>,
     Partial<Person> {
   readonly run?: RunStatus['run']
   readonly needsOwner?: true | undefined
@@ -39,20 +39,19 @@ export interface ChecklistInput
  */
 export function checklist(input: ChecklistInput): string {
   const { view, outcome, consoleUrl, recovery = [], availability = [], outputs = [] } = input
-  const question = view.waiting && questionView(view.waiting)
+  const question = !input.isReset && view.waiting && questionView(view.waiting)
   const layout = runLayout({ ...input, open: true, phase: view.phase, status: input, progress: [] })
   const parts = present([
     ...paragraphsOf(layout.headline),
-    `**${escaped(layout.title)}**: ${layout.state.word}`,
+    `**${escaped(layout.title)}**: ${input.isReset ? 'reset' : layout.state.word}`,
+    !input.isReset && !isFinalPhase(view.phase) && unlessTerminated,
     ...paragraphsOf(layout.unconfirmed),
     ...(question ? paragraphsOf([title(question.title), ...question.lead, text(question.how)]) : []),
     consoleUrl !== undefined &&
       `[${question ? '**Answer in the console**' : 'Open in the console'}](${consoleUrl})`,
     ...(view.waiting && question ? detailsOf(view.waiting, question, input) : []),
-    ...origin(layout, input),
     ...paragraphsOf(
       linesOf(
-        text(layout.reach),
         layout.situation,
         textLines(outcome ?? '').slice(0, 12),
         recovery.map((line) => text(line)),
@@ -60,7 +59,9 @@ export function checklist(input: ChecklistInput): string {
     ),
     layout.isPaused && `To resume it: ${whereToClick} → \`resume\`.`,
     ...outputs,
-    (outputs.length > 0 || question) && 'Steps:',
+    ...origin(layout, input),
+    ...paragraphsOf([text(layout.reach)]),
+    (outputs.length > 0 || question) && layout.steps.outline.length > 0 && 'Steps:',
     stepLines(layout).join('\n'),
     ...(availability.length > 0
       ? paragraphsOf(['Availability:', ...availability].map((line) => text(line)))
@@ -68,6 +69,9 @@ export function checklist(input: ChecklistInput): string {
   ])
   return `${parts.join('\n\n')}\n`
 }
+
+/** A terminated workflow runs no more code, so its details stay as they were. Only the UI's own status changes. */
+const unlessTerminated = '*If the status above is Terminated, the run has ended here and takes no decisions.*'
 
 function origin({ requester }: RunLayout, { reason, reportUrl }: ChecklistInput): readonly string[] {
   if (requester === '') return []
@@ -114,9 +118,9 @@ function detailsOf(
   ]
 }
 
-/** Renders the steps around the current one, or all steps if there are only a few. */
+/** Renders the phases and changes around the current one. The UI's timeline has every step. */
 function stepLines({ steps }: RunLayout): readonly string[] {
-  const { earlier, shown, later } = steps.around(steps.all, 60, 15)
+  const { earlier, shown, later } = steps.short.around(steps.outline, 60, 15)
   return [...earlier.map((note) => `- ${note}`), ...shown.map(line), ...later.map((note) => `- ${note}`)]
 }
 

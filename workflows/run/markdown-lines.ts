@@ -5,7 +5,7 @@ import { isJsonMap } from '../../dsl/util/json.ts'
 import { type Line, linesOf, lineText, type Span, title } from '../../views/run/lines.ts'
 import { detailLines, resultLines } from '../../views/run/result.ts'
 import type { Recovery } from '../../views/recovery.ts'
-import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
+import { codeSpan, escaped, escapedMessage, withFlagsAsCode } from '../interpreter/escaped.ts'
 
 /** Renders the views of a run as Markdown for the Temporal UI. */
 
@@ -23,7 +23,7 @@ export function paragraphsOf(lines: readonly Line[]): readonly string[] {
         : withFlagsAsCode(line.spans.map(spanOf).join('').trim())
     if (line.markdown !== undefined)
       paragraphs.push(
-        `${lines[at - 1]?.markdown === undefined ? '' : `${paragraphs.pop()}\n`}${line.markdown}`,
+        `${lines[at - 1]?.markdown === undefined ? '' : `${paragraphs.pop()}\n`}${line.tone === 'bad' ? emphasized(line.markdown) : line.markdown}`,
       )
     else if (line.kind === 'item')
       paragraphs.push(`${lines[at - 1]?.kind === 'item' ? `${paragraphs.pop()}\n` : ''}- ${written}`)
@@ -32,9 +32,13 @@ export function paragraphsOf(lines: readonly Line[]): readonly string[] {
   return paragraphs
 }
 
+/** The UI has no colours. A line that has bold text of its own gets only the sign. */
+const emphasized = (markdown: string): string =>
+  markdown.replace(/\S(.*\S)?/, (words) => (words.includes('**') ? `⚠ ${words}` : `⚠ **${words}**`))
+
 function spanOf(span: Span): string {
   if (typeof span === 'string')
-    return `${/^\s/.test(span) ? ' ' : ''}${escaped(span, longest)}${/\S\s+$/.test(span) ? ' ' : ''}`
+    return `${/^\s/.test(span) ? ' ' : ''}${escapedMessage(span, longest)}${/\S\s+$/.test(span) ? ' ' : ''}`
   if (span.kind === 'code') return codeSpan(span.text, longest)
   return span.kind === 'link' ? `[${escaped(span.text)}](${span.url})` : `**${escaped(span.text, longest)}**`
 }

@@ -373,6 +373,7 @@ export class RunSession implements Decidable {
         reloadedAt: this.loaded?.reloadedAt,
       }),
       ...this.#schedule,
+      ...this.#reset,
       startedMs: this.startedMs,
       inputs: this.loaded?.inputs ?? {},
       view: this.#viewNow,
@@ -424,6 +425,10 @@ export class RunSession implements Decidable {
     }
   }
 
+  get #reset(): Pick<RunStatus, 'isReset'> {
+    return this.#info.originalExecutionRunId === this.#info.runId ? {} : { isReset: true }
+  }
+
   get #viewNow(): RunView {
     const waiting = this.#waitingNow
     return { ...this.#view, ...(waiting ? { waiting } : {}), phase: this.phase }
@@ -447,6 +452,7 @@ export class RunSession implements Decidable {
         run: this.identity,
         view: this.#viewNow,
         down: isFinalPhase(this.#view.phase) ? this.members.leftDown : this.down,
+        ...this.#reset,
         needsOwner: this.loaded?.needsOwner,
         ...this.#schedule,
         ...this.#unconfirmed,
