@@ -137,15 +137,21 @@ export function boundTo(
 }
 
 /** Cancels a run after its current step, without a rollback. First tells the run who is cancelling it. Idempotent. */
-export async function cancelRun(connection: TemporalConnection, id: string, by: string): Promise<void> {
+export async function cancelRun(
+  connection: TemporalConnection,
+  id: string,
+  by: string,
+): Promise<{ readonly hadEnded: boolean }> {
   const handle = connection.client.workflow.getHandle(id)
   const { key } = connection.keys?.() ?? {}
   try {
     const run = { id, key: await keyOfRun(connection, id) }
     const signature = key?.sign(decisionStatement({ run, decision: 'cancel', update: '', argument: { by } }))
     // A finished run rejects the signal, but the server still accepts the cancellation request.
-    await unlessNotFound(connection.ask(() => handle.signal('cancelling', { by, signature })))
+    const signal = connection.ask(() => handle.signal('cancelling', { by, signature }))
+    const isOpen = await unlessNotFound(signal.then(() => true))
     await connection.ask(() => handle.cancel())
+    return { hadEnded: isOpen !== true }
   } catch (error) {
     if (isNotFound(error)) throw new NoSuchRun(`Run ${id} is not active: it has finished or never existed.`)
     throw error

@@ -69,7 +69,7 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
       const argument = { ...options, step, hash, ...defined({ ask, covers }), by, door: 'api' }
       return (await decide(connection, id, decision, argument)).message
     },
-    cancel: (id) => cancelRun(connection, id, by),
+    cancel: async (id) => void (await cancelRun(connection, id, by)),
     close: () => connection.close(),
   }
 }

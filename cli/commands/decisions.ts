@@ -66,8 +66,8 @@ export const cancel: Command = {
       const { findRun } = await import('../../client/run.ts')
       const { cancelRun } = await import('../../client/decide.ts')
       const id = await findRun(connection, invocation.positionals[0])
-      await cancelRun(connection, id, currentUser(invocation.environment))
-      const message = 'The run will stop before its next step.'
+      const { hadEnded } = await cancelRun(connection, id, currentUser(invocation.environment))
+      const message = hadEnded ? 'The run had already ended.' : 'The run will stop before its next step.'
       invocation.print({ id, message }, `${message} quorate watch ${shortId(id)}`)
       return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
     }),

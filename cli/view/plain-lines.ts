@@ -25,12 +25,17 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
     const layout = runLayout(run)
     const isNewSituation = isNew(situationOf(run, options))
     if (isVerdictOnly(run, options)) return isNewSituation ? renderView(run, options) : []
+    // An inspection opens with its verdict, unless something holds it up.
+    const isBare = isInspection(run.runbook) && !options.verbose
+    if (isBare && !isNewSituation) return []
     const steps = options.verbose ? layout.steps.all : layout.steps.outline
     const around = headingsAround(steps, options)
     const headed = new Set([...around.values()].flat())
     const isHeadingOnly = (step: StepView) =>
       headed.has(step) && (step.role === 'phase' || step.status === 'running')
     const stepLines = steps
+      // The question follows in full.
+      .filter((step) => options.verbose || step.status !== 'asking')
       .filter((step) => !isHeadingOnly(step) && isNew(stateOf(step, options.now)))
       .toSorted(byTime)
       .flatMap((step) => [...headings(around.get(step) ?? []), step])
@@ -41,7 +46,7 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
       )
     const situation = isNewSituation
       ? [
-          ...(shown.has('head') || stepLines.length > 0 ? [''] : []),
+          '',
           ...headlineView(run, layout, options),
           stateLine(run, layout, options),
           ...(run.open && run.consoleLink ? [run.consoleLink] : []),
@@ -50,14 +55,9 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
           ),
         ]
       : []
-    // An inspection opens with its verdict, unless that takes long.
-    const isSilent =
-      isInspection(run.runbook) && !options.verbose && stepLines.length + situation.length === 0
     return [
-      ...(!isSilent && isNew('head')
-        ? [styled(fitted(run.id, options.columns), 'bold', options.colour)]
-        : []),
-      ...(!isSilent && run.status?.reach && isNew('reach') ? reachLines(run, options) : []),
+      ...(isNew('head') ? [styled(fitted(run.id, options.columns), 'bold', options.colour)] : []),
+      ...(run.status?.reach && isNew('reach') ? reachLines(run, options) : []),
       ...stepLines,
       ...situation,
     ]
@@ -65,7 +65,7 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
 }
 
 /** A step that runs for longer than this gets a line before it ends. */
-const LONG_MS = 15_000
+const LONG_MS = 5_000
 
 const isItem = ({ step, folded }: StepView): boolean => step.endsWith(']') && folded === undefined
 

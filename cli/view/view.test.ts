@@ -8,6 +8,7 @@ import type { ViewOptions } from './terminal.ts'
 
 const NOW = 100_000
 const options: ViewOptions = { columns: 80, colour: false, now: NOW }
+const verbose = { ...options, verbose: true }
 
 const step = (summary: string, status: StepView['status'], more: Partial<StepView> = {}): StepView => ({
   step: summary.replaceAll(' ', '-'),
@@ -122,7 +123,7 @@ describe('a run as lines', () => {
   })
 
   test('shows each step with its mark, time and progress', () => {
-    expect(renderView(running, options)).toEqual([
+    expect(renderView(running, verbose)).toEqual([
       'etcd-migrate-node-demo-kfwtz',
       'Move a member to another host  running  12.3 s',
       '  ✔ look at every member                                        0.8 s',
@@ -154,7 +155,7 @@ describe('a run as lines', () => {
         ],
       },
     )
-    expect(renderView(both, options).slice(2)).toEqual([
+    expect(renderView(both, verbose).slice(2)).toEqual([
       '  ● at the same time                                            2.0 s',
       '    ● h1: stage etcd                                            2.0 s',
       '    ● h2: stage etcd                                            1.0 s',
@@ -282,20 +283,61 @@ describe('a run as lines', () => {
 })
 
 describe('a run as lines of a log', () => {
-  test('has each phase once, above its steps', () => {
+  test('has each phase once, above its changes', () => {
     const steps = [
-      step('Checks', 'done', { step: 'phase-0', startedMs: 0, endedMs: 900 }),
-      step('look', 'done', { startedMs: 0, endedMs: 900, depth: 1 }),
-      step('Stop', 'running', { step: 'phase-2', startedMs: 900 }),
+      step('Checks', 'done', { role: 'phase', startedMs: 0, endedMs: 900 }),
+      step('look', 'done', { role: 'check', startedMs: 0, endedMs: 900, depth: 1 }),
+      step('Stop', 'running', { role: 'phase', startedMs: 900 }),
+      step('fence', 'done', { startedMs: 900, endedMs: 950, depth: 1 }),
     ]
     const lines = lineWriter()
     const [, ...first] = lines(snapshot({ phase: 'running', steps }), options)
-    expect(first).toEqual(['  ● Checks', expect.stringMatching(/^ {4}✔ look/), '  ● Stop'])
-    const ended = steps.with(2, step('Stop', 'done', { step: 'phase-2', startedMs: 900, endedMs: 950 }))
-    expect(lines(snapshot({ phase: 'running', steps: ended }), options)).toEqual([])
+    expect(first).toEqual(['Stop', expect.stringMatching(/^ {2}✔ fence/)])
+    const later = [...steps, step('stop', 'done', { startedMs: 950, endedMs: 990, depth: 1 })]
+    expect(lines(snapshot({ phase: 'running', steps: later }), options)).toEqual([
+      expect.stringMatching(/^ {2}✔ stop/),
+    ])
   })
 
-  test('has each step below its item, also when items take turns', () => {
+  test('has undo steps and hooks in the order in which they ended', () => {
+    const ended = (summary: string, endedMs: number, depth = 0) =>
+      step(summary, 'done', { startedMs: 0, endedMs, depth })
+    const steps = [ended('stop', 1), ended('start again', 4, 1), step('later', 'pending'), ended('hook', 2)]
+    const [, ...lines] = lineWriter()(snapshot({ phase: 'running', steps }), options)
+    expect(lines.map((line) => line.slice(4, 20).trim())).toEqual(['stop', 'hook', 'start again'])
+  })
+
+  test.each(['cancelled', 'aborted', 'failed'] as const)(
+    'of a run that is %s starts its end with who is down',
+    (phase) => {
+      const down = [
+        {
+          cluster: 'demo',
+          member: 'etcd-3',
+          host: 'h3',
+          state: 'stopped',
+          changedMs: 0,
+          inspection: 'etcd-inspect',
+        },
+      ] as const
+      const ending = {
+        phase,
+        type: 'RunFailed',
+        message: 'etcd-3 was down. Why.',
+        details: { cause: 'Why.' },
+      } as const
+      const run = snapshot({ phase, steps: [] }, {}, { open: false, down, ending })
+      const first = [
+        expect.stringMatching(/^etcd-3 was down when the run ended/),
+        'To see what to do: quorate run etcd-inspect -c demo',
+      ]
+      const wide = { ...options, columns: 100 }
+      expect(lineWriter()(run, wide).slice(2)).toEqual([...first, expect.stringContaining(phase), 'Why.'])
+      expect(renderView(run, wide).slice(0, 2)).toEqual(first)
+    },
+  )
+
+  test('with --verbose has each step below its item, also when items take turns', () => {
     const done = (item: string, id: string, endedMs: number) =>
       step(`${id} ${item}`, 'done', { step: `all[${item}]/${id}`, startedMs: 0, endedMs, depth: 2 })
     const steps = [
@@ -306,7 +348,7 @@ describe('a run as lines of a log', () => {
       step('b', 'running', { step: 'all[b]', depth: 1 }),
       done('b', 'stop', 200),
     ]
-    const [, ...lines] = lineWriter()(snapshot({ phase: 'running', steps }), options)
+    const [, ...lines] = lineWriter()(snapshot({ phase: 'running', steps }), verbose)
     expect(lines.map((line) => line.replace(/ +0\.\d s$/, ''))).toEqual([
       '  ● for each',
       '    ● a',
@@ -323,12 +365,11 @@ describe('a run as lines of a log', () => {
     expect(lines(running, options)).toEqual([
       'etcd-migrate-node-demo-kfwtz',
       '  ✔ look at every member                                        0.8 s',
-      '  · hand leadership over                                        not needed',
     ])
     expect(lines(running, options)).toEqual([])
-    expect(lines(running, { ...options, now: NOW + 2_000 })).toEqual([
-      '  ● a group                                                     4.0 s',
-      '    ● etcd-1: copy the data                                     3.5 s',
+    expect(lines(running, { ...options, now: NOW + 4_000 })).toEqual([
+      '  ● a group                                                     6.0 s',
+      '  ● etcd-1: copy the data                                       5.5 s',
     ])
     expect(lines(waiting, options)).toContain('Waiting for a decision for 5.0 s:')
     expect(lines(waiting, options)).toEqual([])
@@ -361,7 +402,12 @@ test('outputs that are lists of texts are read line by line, tables as they are'
   const run = snapshot(view, {}, { open: false, ending: { phase: 'done', result } })
   expect(renderView(run, options).slice(2)).toEqual([
     '',
-    '  summary   all is well',
+    'all is well',
+    'Details: quorate show kfwtz --verbose',
+  ])
+  expect(renderView(run, verbose).slice(2)).toEqual([
+    '',
+    'all is well',
     '  hosts',
     '    host   member',
     '    h1     etcd-1  a table that is wider than the screen, and is not broken for all that: its',
@@ -381,7 +427,7 @@ test.each([
   [10, []],
 ])('with %s rows, the newest output gets the rows that the steps can spare', (rows, shown) => {
   const place = { kind: 'line', at: '', step: 'copy', host: 'h1' } as const
-  const lines = renderView(running, { ...options, ...(rows && { rows }) }, [
+  const lines = renderView(running, { ...verbose, ...(rows && { rows }) }, [
     { ...place, stream: 'stdout', text: 'one \u001b[2J' },
     { ...place, stream: 'stderr', text: 'two' },
   ])

@@ -60,3 +60,9 @@ export const firstLines = (lines: readonly string[], most: number, more: (count:
 /** Like `present`, but also drops empty texts. */
 export const filled = (lines: readonly (string | false | undefined)[]): readonly string[] =>
   present(lines).filter(Boolean)
+
+/** Marks text as code in a message, between more backticks than it contains in a row. */
+export function asCode(text: string): string {
+  const fence = '`'.repeat(1 + Math.max(0, ...[...text.matchAll(/`+/g)].map(([run]) => run.length)))
+  return `${fence}${text}${fence}`
+}

@@ -71,7 +71,7 @@ test('a restore that disables authentication and revives a user asks, and its co
 
   expect(type('etcdctl get key').text).toContain('value')
   expect(type('etcdctl user list').text).toContain("o'neil $HOME")
-  for (const [command] of todo.join('\n').matchAll(/etcdctl .*/g))
+  for (const [command] of todo.join('\n').matchAll(/etcdctl [^`]*/g))
     expect(type(command.replace('passwd', '$& --interactive=false'), 'new\n')).toMatchObject({ status: 0 })
   expect(type('etcdctl get key').text).toContain('user name is empty')
   expect(type('etcdctl --user root:secret user list').text).toBe('app\nkept\nroot\n')

@@ -29,7 +29,7 @@ export const code = (content: string): Span => ({ kind: 'code', text: content })
 /** Turns text between backticks into code. The text is cut only at a pair, as in Markdown. */
 export const withCode = (written: string): readonly Span[] =>
   written
-    .split(/(?<!`)(`{1,3})(?!`)([^\n]{1,2000}?)(?<!`)\1(?!`)/)
+    .split(/(?<!`)(`{1,20})(?!`)([^\n]{1,2000}?)(?<!`)\1(?!`)/)
     .flatMap((part, at) => (at % 3 === 1 || part === '' ? [] : at % 3 === 2 ? [code(part)] : [part]))
 
 /** Flattens lines and lists of lines, skipping missing ones. */

@@ -55,3 +55,16 @@ test('repeats a heading after a nested one', () => {
     ' a',
   ])
 })
+
+test('merges a change that runs on several hosts at once, but not one after another or one that failed', () => {
+  const stop = (host: string, startedMs: number, endedMs?: number, status = endedMs ? 'done' : 'running') =>
+    ({ step: host, summary: `${host}: stop`, depth: 0, status, startedMs, endedMs }) as StepView
+  const lines = (...steps: StepView[]) =>
+    outlineOf(steps).map(({ summary, status, endedMs }) => [summary, status, endedMs])
+  expect(lines(stop('h1', 0, 5), stop('h2', 1))).toEqual([['h1 and h2: stop', 'running', undefined]])
+  expect(lines(stop('h1', 0, 5), stop('h2', 1, 7), stop('h3', 7, 9), stop('h4', 8, 9, 'failed'))).toEqual([
+    ['h1 and h2: stop', 'done', 7],
+    ['h3: stop', 'done', 9],
+    ['h4: stop', 'failed', 9],
+  ])
+})

@@ -1,3 +1,4 @@
+import { listed } from '../../dsl/util/near.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
 
 /** Reduces a run's steps to its phases and changes. */
@@ -51,7 +52,9 @@ export function outlineOf(steps: readonly StepView[]): readonly StepView[] {
     return isCause || isAtWork ? [{ step: own, heading }, ...below] : below
   }
   let above: StepView | undefined
-  for (const { step, heading } of treeOf(steps).flatMap((branch) => visit(branch, []))) {
+  const rows = treeOf(steps).flatMap((branch) => visit(branch, []))
+  // A long loop shows different items at each moment, so its lines would be merged differently each time.
+  for (const { step, heading } of steps.some(({ folded }) => folded) ? rows : merged(rows)) {
     if (heading && heading !== above) lines.push({ ...heading, role: 'phase', depth: 0 })
     above = heading
     lines.push({ ...step, depth: heading ? 1 : 0 })
@@ -62,4 +65,34 @@ export function outlineOf(steps: readonly StepView[]): readonly StepView[] {
 interface Row {
   readonly step: StepView
   readonly heading: StepView | undefined
+}
+
+/** Merges the same change on several subjects into one line, such as `h1, h2: stop etcd`, if they overlap in time. */
+function merged(rows: readonly Row[]): readonly Row[] {
+  const groups: { row: Row; subjects: string[]; title: string }[] = []
+  const latest = new Map<string, (typeof groups)[number]>()
+  for (const row of rows) {
+    const { role, status, summary, note, startedMs, endedMs = Infinity } = row.step
+    const [, subject = '', title = ''] = /^([^\s:]+): (.+)$/.exec(summary) ?? []
+    const isPlain = !role && !note && title !== '' && (status === 'done' || status === 'running')
+    const key = `${row.heading?.step} ${title}`
+    const group = isPlain ? latest.get(key) : undefined
+    const { startedMs: fromMs = Infinity, endedMs: untilMs = Infinity } = group?.row.step ?? {}
+    if (group && startedMs !== undefined && startedMs < untilMs && fromMs < endedMs) {
+      const { endedMs: _ended, ...first } = group.row.step
+      const end = Math.max(untilMs, endedMs)
+      const times = { startedMs: Math.min(fromMs, startedMs), ...(end < Infinity && { endedMs: end }) }
+      group.row = { ...group.row, step: { ...first, ...times, status: end < Infinity ? 'done' : 'running' } }
+      group.subjects.push(subject)
+    } else {
+      const own = { row, subjects: [subject], title }
+      groups.push(own)
+      if (isPlain) latest.set(key, own)
+    }
+  }
+  return groups.map(({ row, subjects, title }) =>
+    subjects.length === 1
+      ? row
+      : { ...row, step: { ...row.step, summary: `${listed(subjects, 5)}: ${title}` } },
+  )
 }

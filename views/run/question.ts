@@ -205,7 +205,10 @@ function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]):
     .join(' ')
 }
 
-function choiceOf({ approval, anew, takesBack, failure }: Waiting, kind: DecisionKind): ChoiceView {
+function choiceOf(
+  { approval, anew, takesBack, rollbackSteps, failure }: Waiting,
+  kind: DecisionKind,
+): ChoiceView {
   const isMemberDown = !approval && failure.code === memberStopped
   const all: Readonly<Record<DecisionKind, readonly [label: string, effect: string]>> = {
     approve: ['Approve', 'approve and continue'],
@@ -221,7 +224,9 @@ function choiceOf({ approval, anew, takesBack, failure }: Waiting, kind: Decisio
       'Roll back',
       takesBack.length === 0
         ? 'stop the run; there is nothing to undo'
-        : `undo, in this order: ${takesBack.join('; ')}`,
+        : rollbackSteps
+          ? `go back with these steps: ${rollbackSteps.join('; ')}`
+          : `undo, in this order: ${takesBack.join('; ')}`,
     ],
     abort: ['Abort', 'stop the run and leave everything as is'],
     ...(isMemberDown && {

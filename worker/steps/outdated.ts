@@ -38,7 +38,7 @@ export async function actionOrRefusal(
     `This run needs ${what}.`,
     mayHaveBegun ? 'An earlier attempt at the step may have taken effect.' : 'The step did not run.',
     fix === undefined ? 'To get out,' : `${fix} Otherwise,`,
-    `${request.undo ? 'abort the run' : 'roll the run back, or abort it'}.${await nextCommand(request, environment)}`,
+    `${request.undo ? 'abort the run' : 'roll the run back if it offers that, or abort it'}.${await nextCommand(request, environment)}`,
     edited === undefined && removedActionsAdvice,
   ]).join(' ')
   const prepare = (): never => {

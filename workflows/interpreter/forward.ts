@@ -266,7 +266,8 @@ export class Forward implements Direction {
     const failure: Failure = { ...notAnswered(approval), step: at.context.path, summary }
     const waiting = this.#approvalQuestion({ ...at, failure }, approval, true)
     const takesBack = ['whatever the run has prepared since it asked', ...waiting.takesBack]
-    run.early = new EarlyQuestion(run, { ...waiting, takesBack }, approval)
+    const { rollbackSteps: _incomplete, ...known } = waiting
+    run.early = new EarlyQuestion(run, { ...known, takesBack }, approval)
     run.outline.mark(failure.step, { status: 'asking', note: '' })
     run.report(this.phase)
   }

@@ -43,7 +43,7 @@ function outcomeOf({ manifest, snapshot, members = [], backup, login, source, ..
     isApproved,
     warnings: consequences.flatMap(({ kind, code }) => (kind === 'warning' ? code : [])),
     note: consequences.find(({ code }) => code === 'users-replaced')?.text ?? '',
-    commands: recoveryResultOf(decision).todo.flatMap((line) => /etcdctl (.*)/.exec(line)?.[1] ?? []),
+    commands: recoveryResultOf(decision).todo.flatMap((line) => /etcdctl (.*[^`])`+$/.exec(line)?.[1] ?? []),
   }
 }
 

@@ -1,3 +1,4 @@
+import { asCode } from '../../../../dsl/util/text.ts'
 import { quotedWord } from '../../../../dsl/util/argv-text.ts'
 import { listed } from '../../../../dsl/util/near.ts'
 import { consequence, type FoundConsequence } from '../../../common/consequence-schema.ts'
@@ -160,14 +161,18 @@ export function authTodoOf(decision: Restoring<Revised>): string[] {
       // etcd refuses to delete root while authentication is enabled (`UserDelete` in auth/store.go).
       revived.includes('root') &&
         isEnabled === true &&
-        'Disable authentication, as it was before the restore: etcdctl auth disable',
-      revived.map((name) => `Delete the user that had been removed: etcdctl user delete ${argumentOf(name)}`),
+        'Disable authentication, as it was before the restore: `etcdctl auth disable`',
+      revived.map(
+        (name) =>
+          `Delete the user that had been removed: ${asCode(`etcdctl user delete ${argumentOf(name)}`)}`,
+      ),
       reverted.map(
-        (name) => `Change the password that has returned: etcdctl user passwd ${argumentOf(name)}`,
+        (name) =>
+          `Change the password that has returned: ${asCode(`etcdctl user passwd ${argumentOf(name)}`)}`,
       ),
       others.length > 0 && `Add these users again, with their roles: ${shown(others, 20)}.`,
-      lacksRoot && 'Add the root user: etcdctl user add root && etcdctl user grant-role root root',
-      disables !== undefined && 'Enable authentication again: etcdctl auth enable',
+      lacksRoot && 'Add the root user: `etcdctl user add root && etcdctl user grant-role root root`',
+      disables !== undefined && 'Enable authentication again: `etcdctl auth enable`',
     ),
   ]
 }

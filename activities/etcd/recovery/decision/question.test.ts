@@ -276,7 +276,7 @@ describe('the result', () => {
       'other endpoints',
       {},
       { plan: { endpointsBefore: ['a'], endpoints: ['b'] } },
-      [/Point the clients at b/, /Restart every/],
+      [/Point the clients at `b/, /Restart every/],
     ],
     ['replaced data', {}, { saved: ['h1:/wrong'] }, [/Restart every/, /replaced data: h1:\/wrong/]],
     ['a control plane', { controlPlane: planes }, {}, []],
@@ -290,7 +290,7 @@ describe('the result', () => {
       'other nodes',
       { controlPlane: planes },
       { kubernetes: { otherNodes: ['n1'] } },
-      [/n1, run: systemctl restart kubelet/],
+      [/n1, run: `systemctl restart kubelet/],
     ],
   ])('ends with what is left to do after %s', (_what, survey, found, todo) => {
     expect(asked(survey, {}, { restored, ...found }).result.todo).toEqual(

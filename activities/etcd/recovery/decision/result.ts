@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { commandText } from '../../../../dsl/program/named-command.ts'
 import { own } from '../../../../dsl/util/json.ts'
+import { asCode } from '../../../../dsl/util/text.ts'
 import type { DecidedRecovery } from '../../../../views/recovery-decision.ts'
 import { blankOf } from '../../../common/blank.ts'
 import { problemsOf } from '../../../common/problems.ts'
@@ -99,7 +100,7 @@ function originOf(decision: Revised): string {
   if (decision.situation === 'serving') return 'Its data was left alone.'
   if (!isRestoring(decision)) return 'Its members were started with their own data.'
   const { source } = decision
-  const from = source.kind === 'backup' ? `the backup \`${placeOf(source)}\`` : source.host
+  const from = source.kind === 'backup' ? `the backup ${asCode(placeOf(source))}` : source.host
   return `It has the data of ${from}${source.revision === undefined ? '' : `, up to revision ${source.revision}`}.`
 }
 
@@ -131,14 +132,14 @@ function leftToDo({ request, survey, progress }: Revised, leftOut: string): stri
       Boolean(restored?.alarm) &&
         `Free space, so that the cluster accepts writes: ${run('etcd-maintenance', { keep: '0' })}`,
       restored?.patroniAdvice,
-      retired && `Point the clients at ${plan.endpoints.join(',')}.`,
+      retired && `Point the clients at ${asCode(plan.endpoints.join(','))}`,
       planes.length === 0 && 'Restart every client that watches the cluster.',
       obstacles.length > 0 &&
         `Restart the control plane components that the run could not. ${obstacles.join(' ')}`,
       away.length > 0 &&
         `Once ${away.join(', ')} can be reached, restart the control plane components and the kubelet there, and run ${run('etcd-after-change')}`,
       Boolean(kubernetes?.otherNodes.length) &&
-        `On the nodes ${kubernetes?.otherNodes.join(', ')}, run: systemctl restart kubelet`,
+        `On the nodes ${kubernetes?.otherNodes.join(', ')}, run: ${asCode('systemctl restart kubelet')}`,
       Boolean(kubernetes?.unknownPods.length) && 'Follow the advice for each pod under unknownPods.',
       restored?.backup === '' && `Take a backup: ${run('etcd-backup')}`,
       plan.left.map(
@@ -147,7 +148,8 @@ function leftToDo({ request, survey, progress }: Revised, leftOut: string): stri
       leftOut !== '' && `When ${leftOut} can be reached again: ${run('etcd-fence-returned')}`,
       survey.unfinished &&
         `Find the snapshot copies that the interrupted run has left: ${run('etcd-inspect')}`,
-      saved.length > 0 && `Look for writes worth keeping in the replaced data: ${saved.join(', ')}`,
+      saved.length > 0 &&
+        `Look for writes worth keeping in the replaced data: ${saved.map(asCode).join(', ')}`,
       survey.hosts.some(({ data }) => data === 'there') &&
         `Once you no longer need the old data: ${run('etcd-clean-up')}`,
     ),
