@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
@@ -55,6 +55,15 @@ test.each<[string, string, Readonly<Record<string, string>>, RegExp]>([
 
 test('a code is made for people of the policy, and works once', async () => {
   const settings = { QUORATE_HOME: home, QUORATE_POLICY: join(home, 'open.yaml') }
+  const refusal = {
+    code: 2,
+    out: expect.stringContaining(`No chat bot has used ${join(home, 'chatops.db')}.`),
+  }
+  expect(await quorate(['chatops', 'enrol', 'ada'], settings)).toEqual(refusal)
+  expect(existsSync(join(home, 'chatops.db'))).toBe(false)
+  const store = openChatStore(join(home, 'chatops.db'))
+  expect(await quorate(['chatops', 'enrol', 'ada'], settings)).toEqual(refusal)
+  store.platform('matrix').kept('started').put('', Date.now())
   expect(await quorate(['chatops', 'people'], settings)).toMatchObject({
     out: expect.stringMatching(/No accounts are enrolled yet/),
   })
@@ -64,7 +73,6 @@ test('a code is made for people of the policy, and works once', async () => {
   })
   const { out } = await quorate(['chatops', 'enrol', 'ada', '--json'], settings)
   const { code } = JSON.parse(out.split('\n')[0] ?? '') as { code: string }
-  const store = openChatStore(join(home, 'chatops.db'))
   expect(store.people.enrol(code, 'matrix:@ada:localhost')).toEqual({ kind: 'enrolled', operator: 'ada' })
   store.people.refused({ atMs: 0, account: 'matrix:@eve:x', place: { room: 'r' }, text: 'run x', why: 'No.' })
   store.close()

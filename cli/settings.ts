@@ -46,5 +46,6 @@ export function applySettings(environment: NodeJS.ProcessEnv, command: string, f
 /** By service: the commands that use its settings. */
 const administering = {
   worker: /^(doctor|backups|inventory (diff|forget)|policy (check|adopt))$/,
+  chat: /^chatops (enrol|people|forget|refused)$/,
   scheduler: /^(audit (list|show|report|verify|export)|(install |un)?schedules?|runs|show|watch)$/,
 }

@@ -91,11 +91,12 @@ export interface ActionProgress {
 /** Lists runs, newest first. */
 export async function listRuns(
   connection: TemporalConnection,
-  options: { readonly open?: boolean; readonly limit?: number } = {},
+  options: { readonly open?: boolean; readonly limit?: number; readonly runbook?: string | undefined } = {},
 ): Promise<readonly RunSummary[]> {
-  const { open, limit = 50 } = options
+  const { open, limit = 50, runbook } = options
+  const type = runbook === undefined ? '' : ` AND WorkflowType = ${JSON.stringify(runbook)}`
   const state = open === undefined ? '' : ` AND ExecutionStatus ${open ? '=' : '!='} "Running"`
-  const query = `${runsQuery(connection.taskQueue)}${state}`
+  const query = `${runsQuery(connection.taskQueue)}${state}${type}`
   return connection.ask(async () => {
     const runs = new Map<string, RunSummary>()
     for await (const info of connection.client.workflow.list({ query, pageSize: limit })) {

@@ -3,7 +3,8 @@ import type { Ability } from '../../dsl/policy/rules.ts'
 import { canonicalName } from '../../dsl/policy/person.ts'
 import { type ChatTarget, whyNotInChat } from '../../dsl/policy/chat-policy.ts'
 import type { Gateway, GatewayParts } from './gateway-parts.ts'
-import { type Message, plainMessage } from '../message/message.ts'
+import { type Message, pagesOf, plainMessage } from '../message/message.ts'
+import type { Urgency } from './pacer.ts'
 import { type ChatEvent, eventText } from './platform.ts'
 import { auditRefusal } from './refusal-record.ts'
 
@@ -27,12 +28,24 @@ export const reply = (
   { messenger, event }: Exchange,
   message: Message | string,
   name = 'reply',
+  urgency: Urgency = 'answer',
 ): Promise<string> =>
   messenger.post(
     `${event.id}/${name}`,
     event.place,
     typeof message === 'string' ? plainMessage(message) : message,
+    urgency,
   )
+
+/** Replies with as many messages as the text needs. */
+export async function replyInFull(exchange: Exchange, message: Message): Promise<void> {
+  for (const [at, page] of pagesOf(message, exchange.platform.capacity).entries())
+    await reply(exchange, page, at === 0 ? 'reply' : `reply/${at + 1}`)
+}
+
+/** Tells a user what became of their decision, before anything else is sent. */
+export const acknowledge = (exchange: Exchange, outcome: string): Promise<string> =>
+  reply(exchange, outcome, 'reply', 'decision')
 
 /** Records a refused event and replies with the reason. */
 export async function refuse(exchange: Exchange, why: string): Promise<void> {
@@ -44,7 +57,7 @@ export async function refuse(exchange: Exchange, why: string): Promise<void> {
   const hash = createHash('sha256').update(account).digest('hex').slice(0, 16)
   const [key, urgency] =
     operator === undefined
-      ? ([`refused/${hash}/${Math.floor(event.atMs / 60_000)}`, 'choice'] as const)
+      ? ([`refused/${hash}/${Math.floor(event.atMs / 60_000)}`, 'news'] as const)
       : ([`${event.id}/refused`, 'answer'] as const)
   await messenger.post(key, event.place, plainMessage(`⛔ ${why}`), urgency)
   await recorded

@@ -15,10 +15,16 @@ export interface Collections {
   readonly offer: PlanOffer
   /** Questions asked by runs, by the key of the message that shows them. */
   readonly asking: PostedQuestion
+  /** Questions that are closed, by the same key, so that a late answer can be told the first. */
+  readonly asked: PostedQuestion
   /** Runs that are shown in a thread, by run and thread. */
   readonly followed: FollowedRun
   /** The finish times of runs whose results have been posted, keyed by run. */
   readonly shown: number
+  /** The last run that finished in a thread, by `placeKey`. */
+  readonly finished: string
+  /** The time of the gateway's latest start, under the key "". */
+  readonly started: number
   /** The thread ID of each topic, by room and topic. */
   readonly topic: string
   /** Answered questions that are the root message of a topic thread, by message ID. */

@@ -8,10 +8,11 @@ import type { Ability } from '../../dsl/policy/rules.ts'
 import type { DecisionName } from '../../dsl/policy/decision-names.ts'
 import { defined } from '../../dsl/util/json.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
-import { type Caller, checkAllowed, recordRefusal, refuse, reply } from './caller.ts'
+import { acknowledge, type Caller, checkAllowed, recordRefusal, refuse, reply } from './caller.ts'
 import type { PostedQuestion } from './collections.ts'
 import type { ChatCommand } from '../message/grammar.ts'
 import type { ChoiceWord } from '../message/message.ts'
+import { answeredMessage } from '../message/question-message.ts'
 import { showQuestion } from './questions.ts'
 
 type DecideCommand = Extract<ChatCommand, { readonly kind: 'decide' }>
@@ -23,7 +24,8 @@ export async function decideByClick(
   message: string,
 ): Promise<void> {
   const key = caller.platformStore.keyOf(message)
-  const question = key === undefined ? undefined : caller.questions.get(key)
+  const question =
+    key === undefined ? undefined : (caller.questions.get(key) ?? caller.closedQuestions.get(key))
   if (question === undefined && caller.offers.get(key ?? '') !== undefined) {
     await reply(caller, 'This is a plan. Answer "yes" or "no". Nothing was started.')
     return
@@ -50,8 +52,9 @@ export async function decideByCommand(caller: Caller, command: DecideCommand): P
   if (run === undefined) return
   const argument = defined({ comment: comment || undefined, typed, value, ask })
   if (decision === 'pause' || decision === 'resume') return send(caller, { run, decision, argument })
-  const shown = caller.questions
-    .all()
+  // An answer that comes late is told the first. An attempt to stop a run is no such answer.
+  const isLate = !run.status?.view.waiting && decision !== 'abort' && decision !== 'rollback'
+  const shown = [...(isLate ? caller.closedQuestions.all() : []), ...caller.questions.all()]
     // A question may still be queued for posting.
     .filter(({ key }) => caller.platformStore.posted(key) !== undefined)
     .findLast(({ value }) => value.run === run.id && value.place.room === caller.event.place.room)
@@ -64,12 +67,13 @@ export async function cancel(caller: Caller, named: string | undefined): Promise
   if (run === undefined) return
   if (named === undefined && caller.follower.runIn(event.place) === undefined && run.by !== operator)
     throw new Rejected(
-      `The only active run is ${run.id}, started by ${run.by ?? 'someone else'}. To cancel it, say "cancel ${run.id}". Nothing was changed.`,
+      `The only active run is ${run.id}, started by ${run.by ?? 'someone else'}. To cancel it, say \`@quorate cancel ${run.id}\`. Nothing was changed.`,
     )
   const identity = `${operator} (${account})`
   await cancelRun(withIdentity(caller.connection, identity), run.id, operator)
   caller.log(`${identity} cancelled ${run.id}`)
-  await reply(caller, `${run.id} will stop before its next step. Completed steps will not be undone.`)
+  caller.follower.attend(run.id)
+  await acknowledge(caller, `${run.id} will stop before its next step. Completed steps will not be undone.`)
 }
 
 /**
@@ -114,7 +118,7 @@ async function answerQuestion(
     const shown = event.kind === 'text' && waiting?.needsAsk ? {} : { ask }
     const covers = waiting?.covers && { covers: waiting.covers }
     const bound = { ...shown, ...argument, step, hash, ...covers }
-    return send(caller, { run, decision, argument: bound })
+    return send(caller, { run, decision, argument: bound }, question)
   }
   if (waiting === undefined) throw new Rejected(whyNoQuestion(run))
   const why =
@@ -133,8 +137,12 @@ function whyNoQuestion({ id, open, status }: RunSnapshot): string {
     : `${id} is not waiting for a decision. Your answer was ignored.`
 }
 
-async function send(caller: Caller, { run, decision, argument }: Decision): Promise<void> {
-  const { connection, key, platform, metrics, event, operator, account } = caller
+async function send(
+  caller: Caller,
+  { run, decision, argument }: Decision,
+  question?: PostedQuestion,
+): Promise<void> {
+  const { connection, key, platform, messenger, follower, metrics, event, operator, account } = caller
   // The ID is derived from the event, so a redelivered event cannot decide twice.
   const updateId = createHash('sha256').update(`${platform.name} ${event.id}`).digest('hex').slice(0, 32)
   const signed = { ...argument, by: operator, door: `chat:${platform.name}` }
@@ -143,10 +151,16 @@ async function send(caller: Caller, { run, decision, argument }: Decision): Prom
       keys: { ...connection.keys?.(), key },
       updateId,
     })
-    metrics.decided(decision, 'accepted')
-    // The question message already shows who clicked, unless more approvers are needed.
-    if (event.kind === 'text' || answer.missing !== undefined)
-      await reply(
+    if (!answer.first) metrics.decided(decision, 'accepted')
+    follower.attend(run.id)
+    const { people = 1 } = run.status?.view.waiting?.approval ?? {}
+    if (event.kind === 'choice' && question && people === 1 && !answer.first) {
+      // The follower makes the same edit when it sees the answer, but that takes a poll and a query.
+      const decided = { decision, by: operator, door: signed.door, comment: '', signer: key.signer }
+      const answered = answeredMessage(question.title, question.asked ?? [], [decided])
+      await messenger.edit(event.place, event.message, answered, 'decision')
+    } else
+      await acknowledge(
         caller,
         `${answer.brief ?? answer.message}${event.place.thread === undefined ? ` (${run.id})` : ''}`,
       )
@@ -154,6 +168,6 @@ async function send(caller: Caller, { run, decision, argument }: Decision): Prom
     if (!(error instanceof Rejected)) throw error
     metrics.decided(decision, 'refused')
     recordRefusal(caller, error.message)
-    await reply(caller, `⛔ ${operator}: ${error.message}`)
+    await acknowledge(caller, `⛔ ${operator}: ${error.message}`)
   }
 }

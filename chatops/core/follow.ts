@@ -1,5 +1,7 @@
 import type { RunSnapshot, RunSummary } from '../../client/run.ts'
 import { watchRun } from '../../client/watch-run.ts'
+import type { RunPhase } from '../../workflows/contract/ports.ts'
+import { isFinalPhase } from '../../views/run/run.ts'
 import type { FollowedRun } from './collections.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 import { type ChatPlace, isSamePlace, placeKey } from './platform.ts'
@@ -16,6 +18,8 @@ import { messageOf } from '../../dsl/util/text.ts'
 export class Follower {
   readonly #gateway: GatewayParts
   readonly #active = new Map<string, Promise<void>>()
+  /** The runs that somebody in a room has decided on or asked to see. */
+  readonly #attended = new Set<string>()
   readonly #starting = new Set<Promise<unknown>>()
 
   constructor(gateway: GatewayParts) {
@@ -46,6 +50,10 @@ export class Follower {
     await Promise.allSettled(this.#starting)
   }
 
+  attend(run: string): void {
+    if (this.follows(run)) this.#attended.add(run)
+  }
+
   follows(run: string): boolean {
     return [...this.#active.keys()].some((key) => key.startsWith(`${run} `))
   }
@@ -56,12 +64,14 @@ export class Follower {
     shownRuns.put(id, endedMs, Date.now() + answerWithinMs + 60_000)
   }
 
-  /** Returns the ID of the run shown in a thread. */
+  /** Returns the ID of the run that a thread shows, or showed last. */
   runIn(place: ChatPlace): string | undefined {
     if (place.thread === undefined) return undefined
-    const runs = this.#gateway.followedRuns.all()
-    return runs.findLast(({ value }) => isSamePlace(this.#gateway.messenger.locate(value.place), place))
-      ?.value.run
+    const { followedRuns, messenger, platformStore } = this.#gateway
+    const active = followedRuns
+      .all()
+      .findLast(({ value }) => isSamePlace(messenger.locate(value.place), place))
+    return active?.value.run ?? platformStore.kept('finished').get(placeKey(place))
   }
 
   /** Resumes following the runs that a previous process was following. */
@@ -85,6 +95,7 @@ export class Follower {
       })
       .finally(() => {
         this.#active.delete(key)
+        if (!this.follows(followed.run)) this.#attended.delete(followed.run)
         metrics.following(this.#active.size)
       })
     this.#active.set(key, work)
@@ -96,8 +107,12 @@ export class Follower {
     { run: id, place, status, account, looks }: FollowedRun,
     first: Message | undefined,
   ): Promise<void> {
-    const { connection, messenger, signal, followedRuns, auditUrl } = this.#gateway
-    let shown = JSON.stringify(first)
+    const { connection, messenger, signal, followedRuns, auditUrl, platformStore } = this.#gateway
+    const closing = new Map<string, Promise<void>>()
+    let shown: { readonly text: string; readonly phase?: RunPhase } = {
+      text: JSON.stringify(first),
+      ...(first === undefined && { phase: 'starting' }),
+    }
     let lastStatus: RunSnapshot['status']
     for await (const sight of watchRun(connection, id, { everyMs: LOOK_EVERY_MS, signal })) {
       if (sight.kind === 'unreachable') continue
@@ -106,21 +121,29 @@ export class Follower {
       const run =
         sight.run.open || lastStatus === undefined ? sight.run : { ...sight.run, status: lastStatus }
       const message = runMessage(run)
-      const text = JSON.stringify(message)
-      const isQuickLook = looks && Date.now() - run.startedMs < QUICK_LOOK_MS
-      // Not awaited, so that progress updates do not delay a question.
-      if (status !== undefined && text !== shown && run.open && !isQuickLook)
-        messenger.edit(place, status, message, 'status').catch(() => undefined)
-      shown = text
+      const [text, { phase = 'starting' }] = [JSON.stringify(message), run]
+      const isAttended = account !== undefined || this.#attended.has(id)
+      const isTooEarly = (looks || phase === 'starting') && Date.now() - run.startedMs < FIRST_EDIT_MS
+      // A run in a final phase is about to close, and only its result says whether all is well.
+      const isActive = run.open && !isFinalPhase(phase)
+      if (status !== undefined && text !== shown.text && isActive && !isTooEarly) {
+        const hasMovedOn = isAttended && phase !== shown.phase && standingStill.has(shown.phase)
+        // Not awaited, so that progress updates do not delay a question.
+        messenger.edit(place, status, message, hasMovedOn ? 'progress' : 'status').catch(() => undefined)
+        shown = { text, phase }
+      } else if (shown.phase === undefined) shown = { ...shown, phase }
+      const urgency = isAttended ? 'answer' : 'news'
       const ahead = status === undefined ? diagnosisMessage(run) : undefined
       if (ahead) await messenger.post(`${id}/diagnosis/${placeKey(place)}`, place, ahead, 'news')
-      await updateQuestions(this.#gateway, run, place)
+      await updateQuestions(this.#gateway, run, place, { closing, urgency })
       if (run.open) continue
       const mention = account === undefined ? await findDeciders(this.#gateway, run) : [account]
       const end = endMessage(run, auditUrl, mention)
-      if (!looks) await messenger.post(`${id}/end/${placeKey(place)}`, place, end, 'news')
+      if (!looks) await messenger.post(`${id}/end/${placeKey(place)}`, place, end, urgency)
+      platformStore.kept('finished').put(placeKey(messenger.locate(place)), id, Date.now() + THREAD_KEPT_MS)
       if (status !== undefined)
         await messenger.edit(place, status, looks ? end : message, looks ? 'answer' : 'status')
+      await Promise.all(closing.values())
       if (place.topic === id) await this.#showOutcome(place, `${id}/end/${placeKey(place)}`, end)
       this.shown(run)
       followedRuns.drop(key)
@@ -143,5 +166,9 @@ export class Follower {
 }
 
 const LOOK_EVERY_MS = 1_000
-/** Progress updates for a read-only run are skipped until it has been running this long. */
-const QUICK_LOOK_MS = 10_000
+/** A run that is starting or read-only gets no progress updates until it is this old. */
+const FIRST_EDIT_MS = 10_000
+const THREAD_KEPT_MS = 30 * 86_400_000
+
+/** The phases that a user's decision ends. A status message must not stay in one of them. */
+const standingStill: ReadonlySet<RunPhase | undefined> = new Set(['starting', 'waiting', 'paused'] as const)

@@ -21,12 +21,14 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
   // Every pending request adds a listener to this signal.
   setMaxListeners(0, signal)
   const platformStore = options.store.platform(platform.name)
+  platformStore.kept('started').put('', Date.now())
   const parts: GatewayParts = {
     ...options,
     platformStore,
     drafts: platformStore.kept('draft'),
     offers: platformStore.kept('offer'),
     questions: platformStore.kept('asking'),
+    closedQuestions: platformStore.kept('asked'),
     followedRuns: platformStore.kept('followed'),
     shownRuns: platformStore.kept('shown'),
     messenger: new Messenger({ platform, platformStore, metrics, log, signal, rate, changeEveryMs: 3_000 }),

@@ -20,6 +20,7 @@ test.each(['cancel', 'no'])(
     const platform: Platform = {
       name: 'matrix',
       rate: { burst: 1000, everyMs: 1 },
+      capacity: { most: 1000, sizeOf: () => 1 },
       rooms: async () => [],
       listen: async () => undefined,
       post: async ({ message }) => `$${said.push(plainText(message))}`,

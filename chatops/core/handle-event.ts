@@ -5,7 +5,9 @@ import { cancel, decideByClick, decideByCommand } from './decide.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { type ChatCommand, parse } from '../message/grammar.ts'
 import { giveHint, guessCommand } from './hint.ts'
-import { showHelp, showRunbooks, showRuns, show, showStatus, showDetails } from './look.ts'
+import { showHelp, showRunbooks } from './help.ts'
+import { showRecoveries, showRuns, showSummary } from './lists.ts'
+import { show, showStatus, showDetails } from './look.ts'
 import { answerOffer } from './offer.ts'
 import { type ChatEvent, Misconfigured, eventText } from './platform.ts'
 import { answerDraft, findDraft, findDraftInRoom, isWithdrawal, requestRun, submitForm } from './draft.ts'
@@ -35,7 +37,7 @@ async function handle(exchange: Exchange): Promise<void> {
   if (parsed?.ok) {
     if (parsed.command.kind === 'enrol') return enrol(exchange, parsed.command.code)
     if (parsed.command.kind === 'help') return showHelp(exchange, parsed.command.about)
-    if (parsed.command.kind === 'runbooks') return showRunbooks(exchange)
+    if (parsed.command.kind === 'runbooks') return showRunbooks(exchange, parsed.command.all)
   }
   if (event.kind === 'text' && event.direct) return refuse(exchange, ONLY_IN_ROOMS)
   if (operator === undefined) {
@@ -97,7 +99,11 @@ async function execute(caller: Caller, command: ChatCommand): Promise<void> {
     case 'status':
       return showStatus(caller, command.cluster)
     case 'runs':
-      return showRuns(caller, command.cluster)
+      return showRuns(caller, command)
+    case 'recoveries':
+      return showRecoveries(caller, command)
+    case 'summary':
+      return showSummary(caller, command.run)
     case 'show':
       return show(caller, command.run)
     case 'details':
@@ -115,7 +121,7 @@ async function enrol(exchange: Exchange, code: string): Promise<void> {
   if (enrolled.kind === 'unknown')
     return refuse(
       exchange,
-      'This code is invalid or has expired. Create a new one with `quorate chatops enrol NAME`.',
+      "This code is invalid, has expired or is for another bot. Create a new one with `quorate chatops enrol NAME`, on this bot's machine and with its settings.",
     )
   const { kind, operator } = enrolled
   await reply(

@@ -62,10 +62,10 @@ export async function guessCommand(caller: Caller, said: string): Promise<Messag
         text(code(`@quorate ${nearest.command}`)),
       ],
     }
-  if (words.includes('stop')) return meant('pause RUN" or "cancel RUN')
+  if (words.includes('stop')) return meant('pause RUN', 'cancel RUN')
   const asksHow = words.some((word) => /^(wrong|ok|okay|down|health|healthy|broken|up|how)$/.test(word))
   return asksHow || cluster !== undefined ? meant(`status ${cluster ?? ''}`.trim()) : undefined
 }
 
-const meant = (command: string): string =>
-  `Did you mean "${command}"? Say "help" for all commands. Nothing was changed.`
+const meant = (...commands: readonly string[]): string =>
+  `Did you mean ${commands.map((one) => `\`@quorate ${one}\``).join(' or ')}? Say "help" for all commands. Nothing was changed.`

@@ -67,7 +67,12 @@ function optionsLine(label: string, options: readonly string[]): Line {
   const names = options
     .slice(0, MOST_OPTIONS)
     .flatMap((name, at) => [at === 0 ? label : ', ', { kind: 'code' as const, text: name }])
-  return text(...names, options.length > MOST_OPTIONS ? ', …' : '')
+  return text(
+    ...names,
+    options.length > MOST_OPTIONS
+      ? `, and ${options.length - MOST_OPTIONS} more in the inventory or the runbook`
+      : '',
+  )
 }
 
 /** Returns the possible values of an input, or an empty list if they cannot be enumerated. */

@@ -44,6 +44,7 @@ function messengerWith(
   const platform: Platform = {
     name: 'matrix',
     rate: { burst: 1000, everyMs: 1 },
+    capacity: { most: 1000, sizeOf: () => 1 },
     rooms: async () => [],
     listen: async () => undefined,
     post: async ({ message, again }) => {
@@ -92,6 +93,12 @@ test('sends the last of several edits, also after the platform was unavailable',
   await Promise.all(changes)
   expect(sent.at(-1)).toEqual({ text: 'c' })
   expect(sent.length).toBeLessThanOrEqual(3)
+})
+
+test('does not send the same edit twice', async () => {
+  const { messenger, sent } = messengerWith([])
+  for (const text of ['a', 'a', 'b']) await messenger.edit(place, '$1', plainMessage(text))
+  expect(sent).toEqual([{ text: 'a' }, { text: 'b' }])
 })
 
 test('sends an edit that comes at any moment after the one before was sent', async () => {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { messageOf } from '../../dsl/util/text.ts'
 import type { Message } from '../message/message.ts'
 import type { Metrics } from './metrics.ts'
@@ -58,14 +59,18 @@ export class Messenger {
 
   /**
    * Edits a message. If several edits are queued, only the last is sent. Resolves once this edit or a later one is
-   * sent.
+   * sent. Repeating the content of the last edit costs no request.
    */
   edit(place: ChatPlace, id: string, message: Message, urgency: Urgency = 'answer'): Promise<void> {
     const edits = this.#edits.get(id) ?? { next: undefined, sending: undefined, ticket: { urgency } }
     remember(this.#edits, id, edits)
-    edits.ticket.urgency = edits.next === undefined ? urgency : moreUrgent(urgency, edits.ticket.urgency)
+    const isNew = !isDeepStrictEqual(edits.latest, message)
+    if (!isNew && edits.next === undefined) return Promise.resolve()
+    // New content inherits the urgency of the content that it replaces, unless that is already on its way.
+    const isAlone = edits.next === undefined || (isNew && edits.next === edits.attempted)
+    edits.ticket.urgency = isAlone ? urgency : moreUrgent(urgency, edits.ticket.urgency)
     if (urgency !== 'status') edits.ticket.notBeforeMs = 0
-    edits.next = message
+    if (isNew) edits.latest = edits.next = message
     this.#pacer.wake()
     edits.sending ??= this.#send(edits, place, id)
     return edits.sending
@@ -74,19 +79,25 @@ export class Messenger {
   /**
    * Makes a message's choices clickable in the background. Also adds any choices that a previous process left missing.
    */
-  showChoices(place: ChatPlace, id: string, choices: Message['choices'] = []): void {
+  showChoices(
+    place: ChatPlace,
+    id: string,
+    choices: Message['choices'] = [],
+    ofMessage: Urgency = 'news',
+  ): void {
     const { platform, log, signal } = this.#options
     const words = choices.map(({ word }) => word).join()
     const before = this.#choices.get(id)
     if (platform.choiceChanges === undefined || before?.words === words) return
     if (before !== undefined) before.ticket.dropped = true
     this.#pacer.wake()
-    const ticket: Ticket = { urgency: 'choice' }
+    const urgency = ofMessage === 'news' ? 'newsChoice' : 'choice'
+    const ticket: Ticket = { urgency }
     const change = async (): Promise<void> => {
       await before?.changed
       const changes = await this.#persistently(async () => platform.choiceChanges?.(place, id, choices))
       for (const { adds, send } of changes ?? []) {
-        ticket.urgency = adds ? 'choice' : 'status'
+        ticket.urgency = adds ? urgency : 'cleanup'
         await this.#persistently(() => this.#pacer.send(ticket, send))
       }
     }
@@ -132,7 +143,7 @@ export class Messenger {
     platformStore.post(key, id)
     metrics.said('post')
     if (message.choices === undefined) remember(this.#choices, id, { words: '', ticket: { urgency } })
-    else this.showChoices(place, id, message.choices)
+    else this.showChoices(place, id, message.choices, urgency)
     return id
   }
 
@@ -141,9 +152,10 @@ export class Messenger {
     const attempt = async (): Promise<void> => {
       const message = edits.next
       if (message === undefined) return
-      await platform.edit(place, id, message)
+      edits.attempted = message
+      await platform.edit(place, id, message).finally(() => (edits.attempted = undefined))
       if (edits.next === message) edits.next = undefined
-      this.showChoices(place, id, message.choices)
+      this.showChoices(place, id, message.choices, edits.ticket.urgency)
     }
     try {
       while (edits.next !== undefined) {
@@ -168,6 +180,10 @@ export class Messenger {
 interface Edits {
   /** The latest content that has not been sent yet. */
   next: Message | undefined
+  /** The latest content, sent or not. */
+  latest?: Message
+  /** The content of the request in flight. */
+  attempted?: Message | undefined
   sending: Promise<void> | undefined
   readonly ticket: Ticket
 }

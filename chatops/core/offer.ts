@@ -82,7 +82,12 @@ export async function answerOffer(caller: Caller, yes: boolean, message?: string
   const withAnswer = (said: string) => ({ lines: [...offer.shown.lines.slice(0, -1), text(said)] })
   if (!yes) {
     offers.put(key, { ...offer, answered }, untilMs)
-    return messenger.edit(request.place, posted.id, withAnswer(`Not started: ${operator} declined.`))
+    return messenger.edit(
+      request.place,
+      posted.id,
+      withAnswer(`Not started: ${operator} declined.`),
+      'decision',
+    )
   }
   const program = (await caller.files.programs()).get(request.runbook)
   const clusters = program === undefined ? [] : clustersOf(program, offer.given)
@@ -94,11 +99,11 @@ export async function answerOffer(caller: Caller, yes: boolean, message?: string
   const starting = plainMessage(
     `⏳ ${request.at === undefined ? 'Starting' : 'Scheduling'} ${request.runbook} …`,
   )
-  const status = await messenger.post(`${key}/status`, place, starting)
+  const status = await messenger.post(`${key}/status`, place, starting, 'decision')
   await startAndFollow(caller, { request: { ...request, place }, key, status, offer })
   // Not awaited, so that it does not delay the user's next command.
   messenger
-    .edit(request.place, posted.id, withAnswer(`→ Confirmed by ${operator}.`), 'note')
+    .edit(request.place, posted.id, withAnswer(`→ Confirmed by ${operator}.`), 'news')
     .catch(() => undefined)
 }
 

@@ -1,16 +1,30 @@
 import { type Rate, Unavailable } from './platform.ts'
 
-/**
- * For each urgency, the fraction of the token bucket that must be left for more urgent requests. `answer`: a reply that
- * a user is waiting for. `choice`: a reaction that a user can click. `news`: a question or a run's result. `note`: a
- * user's answer appended to a plan message. `status`: progress updates and cleanup.
- */
-const reserves = { answer: 0, choice: 0.3, news: 0.4, note: 0.5, status: 0.6 } as const
+/** The kinds of requests, most urgent first, each with the share of the token bucket that it must leave unused. */
+const reserves = {
+  /** The acknowledgement of a decision. */
+  decision: 0,
+  /** The change of a run's state that follows a decision. */
+  progress: 0,
+  /** A message that a user is waiting for: a reply, or the question or result of a run that the room is attending to. */
+  answer: 0.1,
+  /** A reaction on such a message, which a user can click. */
+  choice: 0.1,
+  /** A run's current steps. These take at most every other token, so that they cannot hold up the rest. */
+  status: 0.2,
+  newsChoice: 0.3,
+  /** A message that nobody has asked for. */
+  news: 0.4,
+  /** A change that repeats what the room already shows, or removes a reaction. */
+  cleanup: 0.7,
+} as const
 
 export type Urgency = keyof typeof reserves
 
+const rankOf = (urgency: Urgency): number => Object.keys(reserves).indexOf(urgency)
+
 export const moreUrgent = (one: Urgency, other: Urgency): Urgency =>
-  reserves[one] <= reserves[other] ? one : other
+  rankOf(one) <= rankOf(other) ? one : other
 
 /** A queued request. The caller can modify the ticket, but must then call `Pacer.wake`. */
 export interface Ticket {
@@ -22,7 +36,7 @@ export interface Ticket {
 
 /**
  * Keeps requests within a platform's rate limit, sending the most urgent first. The pacer mirrors the server's token
- * bucket, so that tokens remain for a reply no matter how much else is queued.
+ * bucket, so that tokens remain for a reply and a decision no matter how much else is queued.
  */
 export class Pacer {
   readonly #rate: Rate
@@ -30,6 +44,7 @@ export class Pacer {
   #waiting: { readonly ticket: Ticket; readonly resolve: () => void }[] = []
   #tokens: number
   #countedMs = Date.now()
+  #nextStatusMs = 0
   #timer: NodeJS.Timeout | undefined
 
   constructor(rate: Rate, signal: AbortSignal) {
@@ -61,14 +76,15 @@ export class Pacer {
     const { burst, everyMs } = this.#rate
     let nextMs = Infinity
     this.#waiting = this.#waiting
-      .toSorted((a, b) => reserves[a.ticket.urgency] - reserves[b.ticket.urgency])
+      .toSorted((a, b) => rankOf(a.ticket.urgency) - rankOf(b.ticket.urgency))
       .filter(({ ticket: { urgency, notBeforeMs = 0, dropped = false }, resolve }) => {
-        const lacking = 1 + Math.floor(burst * reserves[urgency]) - this.#tokens
-        const waitMs =
-          dropped || this.#signal.aborted ? 0 : Math.max(lacking * everyMs, notBeforeMs - Date.now())
+        const lacking = Math.min(burst, 1 + Math.round(burst * reserves[urgency])) - this.#tokens
+        const fromMs = Math.max(notBeforeMs, urgency === 'status' ? this.#nextStatusMs : 0)
+        const waitMs = dropped || this.#signal.aborted ? 0 : Math.max(lacking * everyMs, fromMs - Date.now())
         if (waitMs > 0) nextMs = Math.min(nextMs, waitMs)
         else {
           if (!dropped) this.#tokens--
+          if (!dropped && urgency === 'status') this.#nextStatusMs = Date.now() + 2 * everyMs
           resolve()
         }
         return waitMs > 0

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
-import type { Choice, ChoiceWord, Message } from '../message/message.ts'
+import type { Capacity, Choice, ChoiceWord, Message } from '../message/message.ts'
 
 /** The gateway's interface to a chat platform. Platform adapters know nothing about runs. */
 export interface Platform {
   readonly name: 'matrix' | 'slack'
   /** The platform's out-of-the-box rate limit for posts, edits and choice changes. */
   readonly rate: Rate
+  readonly capacity: Capacity
   /** Returns the IDs of the configured rooms. Throws like `post`. */
   rooms(): Promise<readonly string[]>
   /**

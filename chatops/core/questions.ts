@@ -1,6 +1,9 @@
 import { readEvidence } from '../../client/query.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
+import { messageOf } from '../../dsl/util/text.ts'
+import type { PostedQuestion } from './collections.ts'
+import type { Urgency } from './pacer.ts'
 import type { GatewayParts } from './gateway-parts.ts'
 import { type ChatPlace, isHere, isSamePlace, placeKey } from './platform.ts'
 import { findDeciders } from './mentions.ts'
@@ -11,19 +14,34 @@ import { questionView } from '../../views/run/question.ts'
 import { downLines } from '../../views/run/headline.ts'
 import { text } from '../../views/run/lines.ts'
 
-/** Shows a run's current question and closes its earlier ones. */
+/** The state of a thread's questions, while its run is followed. */
+interface ThreadQuestions {
+  /** The edits that are adding answers to questions, by the questions' keys. */
+  readonly closing: Map<string, Promise<void>>
+  readonly urgency: Urgency
+}
+
+/** Shows a run's current question, and begins to close its earlier ones. */
 export async function updateQuestions(
   gateway: GatewayParts,
   run: RunSnapshot,
   place: ChatPlace,
+  { closing, urgency }: ThreadQuestions,
 ): Promise<void> {
   const { status, id, open } = run
   // No worker is responding, so the question may still be open.
   if (status === undefined && open) return
   const ask = open ? status?.view.waiting?.ask : undefined
-  await closeOthers(gateway, id, ask, place)
+  for (const { key, value } of gateway.questions.all()) {
+    if (value.run !== id || value.ask === ask || !isSamePlace(value.place, place) || closing.has(key))
+      continue
+    const failed = (error: unknown) => {
+      if (!gateway.signal.aborted) gateway.log(`Could not close a question of ${id}: ${messageOf(error)}`)
+    }
+    closing.set(key, closeQuestion(gateway, key, value).catch(failed))
+  }
   if (ask === undefined) return
-  await showQuestion(gateway, run, place)
+  await showQuestion(gateway, run, place, '', urgency)
   await remind(gateway, run, place)
 }
 
@@ -53,7 +71,8 @@ export async function showQuestion(
   gateway: GatewayParts,
   run: RunSnapshot,
   place: ChatPlace,
-  occasion = '',
+  occasion: string,
+  urgency: Urgency = 'answer',
 ): Promise<void> {
   const { platformStore, questions, messenger } = gateway
   const { id, status } = run
@@ -63,7 +82,7 @@ export async function showQuestion(
   const key = `${keyOf(run, place)}${occasion}`
   const message = questionMessage(waiting, id, run.consoleLink, run.down)
   const posted = platformStore.posted(key)
-  if (typeof posted === 'object') return messenger.showChoices(place, posted.id, message.choices)
+  if (typeof posted === 'object') return messenger.showChoices(place, posted.id, message.choices, urgency)
   // Store the question before posting it, so that it can be answered even if the gateway is killed in between.
   questions.put(key, {
     run: id,
@@ -76,35 +95,33 @@ export async function showQuestion(
     asked: questionView(waiting).lead,
   })
   if (occasion !== '') await messenger.post(key, place, message)
-  else await messenger.post(key, place, { ...message, mention: await findDeciders(gateway, run) }, 'news')
+  else await messenger.post(key, place, { ...message, mention: await findDeciders(gateway, run) }, urgency)
 }
 
-/** Closes the questions that the run is no longer asking, adding the answers to their messages. */
-async function closeOthers(
-  { platformStore, questions, messenger, connection }: GatewayParts,
-  run: string,
-  current: number | undefined,
-  place: ChatPlace,
+const CLOSED_KEPT_MS = 7 * 86_400_000
+
+/** Adds the answers to the message of a question that the run is no longer asking. */
+async function closeQuestion(
+  { platformStore, questions, closedQuestions, messenger, connection }: GatewayParts,
+  key: string,
+  question: PostedQuestion,
 ): Promise<void> {
-  const closed = questions
-    .all()
-    .filter(({ value }) => value.run === run && value.ask !== current && isSamePlace(value.place, place))
-  if (closed.length === 0) return
+  const { run, ask, title, asked = [], place } = question
+  const untilMs = Date.now() + CLOSED_KEPT_MS
   // A question is closed only once, so wait for a busy worker rather than leave out the answer.
   const evidence = await readEvidence(connection, run, 15_000)
-  const decisions = evidence?.entries.filter(
+  const answers = evidence?.entries.filter(
     (entry): entry is DecisionEntry & typeof entry =>
-      entry.kind === 'decision' && entry.outcome === 'accepted',
+      entry.kind === 'decision' && entry.outcome === 'accepted' && entry.ask === ask,
   )
-  for (const { key, value } of closed) {
-    const message = platformStore.posted(key)
-    const answers = decisions?.filter(({ ask }) => ask === value.ask)
-    const answered = answeredMessage(value.title, value.asked ?? [], answers)
-    if (typeof message === 'object') {
-      if (place.topic !== undefined && messenger.locate(place).thread === message.id)
-        platformStore.kept('root').put(message.id, answered.lines, Date.now() + 7 * 86_400_000)
-      await messenger.edit(value.place, message.id, answered, 'news')
-    }
-    questions.drop(key)
+  const [message, answered] = [platformStore.posted(key), answeredMessage(title, asked, answers)]
+  if (typeof message === 'object') {
+    if (place.topic !== undefined && messenger.locate(place).thread === message.id)
+      platformStore.kept('root').put(message.id, answered.lines, untilMs)
+    // A decision from this room has been acknowledged already. For any other, this edit is the acknowledgement.
+    const isElsewhere = answers?.some(({ door }) => !door.startsWith('chat:'))
+    await messenger.edit(place, message.id, answered, isElsewhere ? 'answer' : 'news')
   }
+  closedQuestions.put(key, question, untilMs)
+  questions.drop(key)
 }

@@ -31,6 +31,11 @@ export function openChatStore(path: string) {
   return {
     people: openPeople(database),
     platform: (name: string) => openPlatformStore(database, name),
+    /** True if a bot has ever run on this database. The bots of earlier releases left no `started` entry. */
+    hasServed: (): boolean =>
+      ['kept', 'heard', 'cursors', 'accounts'].some(
+        (table) => texts(database, `select 1 from ${table} limit 1`).length > 0,
+      ),
     close: () => disconnect(database),
   }
 }

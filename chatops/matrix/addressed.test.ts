@@ -1,5 +1,4 @@
 import { expect, test } from '@jest/globals'
-import { inert } from '../message/message.ts'
 import { messageText } from './addressed.ts'
 import { whyAccountRefused } from './trust.ts'
 
@@ -22,7 +21,8 @@ test.each([
   ['please ask @quorate:example.org', { mentioned: true }, undefined],
   ['> <@ada:example.org> !quorate retry\n> more\n\n!quorate runs', { reply: true }, 'runs'],
   ['> <@ada:example.org> !quorate retry\n\nwell', { reply: true }, undefined],
-  [`!quorate ${inert('run x host=db1.example.org')}`, {}, 'run x host=db1.example.org'],
+  ['!quorate run x host=db1.\u2060example.org', {}, 'run x host=db1.example.org'],
+  ['`@quorate runs page 2`', {}, 'runs page 2'],
   ['!quorate run x\n  reason="two lines"', {}, 'run x\n  reason="two lines"'],
 ])(
   '%j with %j is addressed to the bot: %j',

@@ -1,4 +1,4 @@
-import { joiner } from '../message/message.ts'
+import { asPasted } from '../message/grammar.ts'
 import type { MessageText } from './events.ts'
 
 /** The bot's own account. */
@@ -20,8 +20,7 @@ export function messageText(
   isReply: boolean,
 ): { readonly text: string; readonly addressed: boolean } {
   const body = isReply ? withoutQuote(message.body) : message.body
-  // Names copied from the bot's messages may contain word joiners.
-  const text = body.replaceAll(joiner, '').trim()
+  const text = asPasted(body)
   const mention = mentionPatterns(self, message)
     .map((pattern) => pattern.exec(text)?.[0])
     .find((found) => found !== undefined)

@@ -229,7 +229,10 @@ describeHere('Matrix, on a real Synapse', () => {
         '<strong>',
       ].toSorted(),
     )
-    expect(`${body}${html.replace(/<[^>]*>/g, '')}`).not.toMatch(/:\/\/|evil\.example|@room|@ada/)
+    // Clients detect no links or mentions in code.
+    expect(html.replace(/<code>.*?<\/code>|<a .*?<\/a>/gs, '')).not.toMatch(/:\/\/|evil\.example|@room|@ada/)
+    expect(html).not.toContain('\u2060')
+    expect(body).not.toContain('@room')
     const quiet = await post('quiet', plainMessage('ada, bob, @room: nothing to see'))
     await platform().edit({ room: stage.room }, quiet, {
       ...plainMessage('now for bob'),

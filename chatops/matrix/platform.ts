@@ -4,7 +4,7 @@ import { MatrixClient } from './client.ts'
 import { watchEncryption } from './encryption.ts'
 import { listenToMatrix } from './listen.ts'
 import { planReactions } from './reactions.ts'
-import { renderForMatrix } from './render.ts'
+import { matrixCapacity, renderForMatrix } from './render.ts'
 import type { MatrixSettings } from './settings.ts'
 
 /** Creates the Matrix adapter. */
@@ -21,6 +21,7 @@ export function matrixPlatform(
     // The default of Synapse's `rc_message`, which counts edits, reactions and redactions too:
     // https://element-hq.github.io/synapse/latest/usage/configuration/config_documentation.html#rc_message
     rate: { burst: 10, everyMs: 5_000 },
+    capacity: matrixCapacity,
     rooms: () => Promise.all(settings.rooms.map((room) => client.roomId(room))),
     choiceChanges: async ({ room }, id, choices) =>
       planReactions(client, { self: await self(), room, id }, choices),

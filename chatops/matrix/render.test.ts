@@ -33,3 +33,13 @@ test('blocks keep their columns, links their URL, and choices have a sign', () =
     '<strong>Moved</strong><pre><code>NAME    HOST\netcd-1  h1</code></pre>See <a href="https://r.example/?a=1&#38;b=&#34;2&#34;">the report</a><br>✅ Do it',
   )
 })
+
+test('paths, hosts and commands are code and paste exactly, from the HTML and from the plain text', () => {
+  const { body, formatted_body: html } = renderForMatrix({
+    lines: [
+      { kind: 'text', spans: ['/b/demo.db on h1.example.org: ', { kind: 'code', text: '@quorate runs' }] },
+    ],
+  })
+  expect(body).toBe('/b/demo.db on h1.example.org: @quorate runs')
+  expect(html).toBe('<code>/b/demo.db</code> on <code>h1.example.org</code>: <code>@quorate runs</code>')
+})

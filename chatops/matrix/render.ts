@@ -1,15 +1,15 @@
-import { cutLines, inert, legible, type Message } from '../message/message.ts'
+import { type Capacity, displayedLines, joiner, type Message } from '../message/message.ts'
 import { signs } from './choices.ts'
 import { type Line, type Span, spanText, text } from '../../views/run/lines.ts'
 
 /**
  * Renders the content of an `m.room.message` as plain text and HTML, escaping all text. An `m.notice` does not trigger
- * notifications, so a message with mentions is sent as `m.text`. A message that is too long for one event is truncated
- * with "…".
+ * notifications, so a message with mentions is sent as `m.text`.
  */
-export function renderForMatrix({ lines, choices = [], mention = [] }: Message) {
+export function renderForMatrix(message: Message) {
+  const { choices = [], mention = [] } = message
   const labels = choices.map(({ word, label }) => `${signs[word]} ${label}`).join('   ')
-  const fitting = cutLines(lines, MOST_CHARACTERS, sizeOf)
+  const fitting = displayedLines(message, matrixCapacity)
   const rows = [...fitting, ...(labels === '' ? [] : [text(labels)])].map((line) => ({
     text: plainLine(line),
     html: htmlOf(line),
@@ -27,11 +27,15 @@ export function renderForMatrix({ lines, choices = [], mention = [] }: Message) 
   }
 }
 
+/**
+ * `m.mentions` turns off the rules that search the plain text for names. Servers before Matrix 1.7 ignore it, so `@room`
+ * is broken up for them: https://spec.matrix.org/latest/client-server-api/#user-and-room-mentions
+ */
 const plainLine = ({ kind, spans }: Line): string =>
-  `${kind === 'item' ? '• ' : ''}${spans.map((span) => spanBody(span, kind)).join('')}`
+  `${kind === 'item' ? '• ' : ''}${spans.map(spanBody).join('')}`.replace(/@(?=room\b)/gi, `@${joiner}`)
 
-const spanBody = (span: Span, kind: Line['kind']): string =>
-  `${safe(spanText(span), kind)}${typeof span !== 'string' && span.kind === 'link' ? ` (${span.url})` : ''}`
+const spanBody = (span: Span): string =>
+  `${spanText(span)}${typeof span !== 'string' && span.kind === 'link' ? ` (${span.url})` : ''}`
 
 function htmlOf({ kind, spans }: Line): string {
   const html = spans.map((span) => spanHtml(span, kind)).join('')
@@ -40,20 +44,11 @@ function htmlOf({ kind, spans }: Line): string {
 }
 
 function spanHtml(span: Span, kind: Line['kind']): string {
-  const text = escaped(safe(spanText(span), kind))
+  const text = escaped(spanText(span))
   if (typeof span === 'string' || kind === 'block') return text
   if (span.kind === 'link') return `<a href="${escaped(span.url)}">${text}</a>`
   return span.kind === 'strong' ? `<strong>${text}</strong>` : `<code>${text}</code>`
 }
-
-/** Applies `inert`, but preserves runs of spaces in a block because they align columns. */
-const safe = (text: string, kind: Line['kind']): string =>
-  kind === 'block'
-    ? legible(text)
-        .split(/( {2,})/)
-        .map((part) => (/^ {2,}$/.test(part) ? part : inert(part)))
-        .join('')
-    : inert(text)
 
 const pill = (account: string): string =>
   `<a href="https://matrix.to/#/${encodeURIComponent(account)}">${escaped(account)}</a>`
@@ -74,9 +69,6 @@ const escaped = (text: string): string =>
 
 /**
  * An event is limited to 65,536 bytes. It contains the text twice, as plain text and as HTML, and a character can take
- * four bytes in each. Source: https://spec.matrix.org/latest/client-server-api/#size-limits
+ * four bytes in each. Markup counts as 10 characters. Source: https://spec.matrix.org/latest/client-server-api/#size-limits
  */
-const MOST_CHARACTERS = 6_000
-
-/** Allows 10 characters for markup. */
-const sizeOf = (span: Span): number => spanText(span).length + 10
+export const matrixCapacity: Capacity = { most: 6_000, sizeOf: (span) => spanText(span).length + 10 }

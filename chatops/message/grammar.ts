@@ -1,6 +1,8 @@
 import { decisionNames, type DecisionName } from '../../dsl/policy/decision-names.ts'
+import { defined } from '../../dsl/util/json.ts'
 import { didYouMean } from '../../dsl/util/near.ts'
 import { shortened } from '../../dsl/util/text.ts'
+import { joiner } from './message.ts'
 
 /** A platform-independent chat command. */
 export type ChatCommand =
@@ -13,8 +15,9 @@ export type ChatCommand =
       readonly at?: string
     }
   /** The cluster can be omitted if the user can view only one. */
-  | { readonly kind: 'status' | 'runs'; readonly cluster?: string | undefined }
-  | { readonly kind: 'show' | 'details' | 'cancel'; readonly run?: string | undefined }
+  | { readonly kind: 'status'; readonly cluster?: string | undefined }
+  | ListCommand
+  | { readonly kind: 'show' | 'details' | 'summary' | 'cancel'; readonly run?: string | undefined }
   | {
       readonly kind: 'decide'
       readonly decision: DecisionName
@@ -29,9 +32,18 @@ export type ChatCommand =
     }
   /** Confirms or declines the latest plan. */
   | { readonly kind: 'answer'; readonly yes: boolean }
-  | { readonly kind: 'runbooks' }
+  | { readonly kind: 'runbooks'; readonly all?: true }
   | { readonly kind: 'enrol'; readonly code: string }
   | { readonly kind: 'help'; readonly about?: string | undefined }
+
+export interface ListCommand {
+  readonly kind: 'runs' | 'recoveries'
+  /** A runbook or a cluster. */
+  readonly of?: string
+  readonly cluster?: string
+  /** Counts from 1, which is the default. */
+  readonly page?: number
+}
 
 export type Inputs = Readonly<Record<string, string>>
 
@@ -55,11 +67,13 @@ export const usages: Readonly<Record<string, Usage>> = {
     usage: 'plan RUNBOOK [on CLUSTER] [NAME=VALUE …]',
     does: 'show what a runbook would do (dry run)',
   },
-  runbooks: { usage: 'runbooks', does: 'list the runbooks by situation' },
+  runbooks: { usage: 'runbooks [all]', does: 'list the main runbooks, or all' },
   status: { usage: 'status [CLUSTER]', does: 'show the members, leader and problems of a cluster' },
-  runs: { usage: 'runs [CLUSTER]', does: 'list current and past runs' },
+  runs: { usage: 'runs [RUNBOOK] [on CLUSTER] [page N]', does: 'list current and past runs' },
+  recoveries: { usage: 'recoveries [CLUSTER] [page N]', does: 'list past recoveries from the audit log' },
+  summary: { usage: 'summary [RUN]', does: 'show who recovered what and why, the outage and the loss' },
   show: { usage: 'show [RUN]', does: 'show the status of a run and follow it here' },
-  details: { usage: 'details [RUN]', does: "show the evidence and terms for a run's question" },
+  details: { usage: 'details [RUN]', does: "show a run's question, steps or result in full" },
   approve: {
     usage: 'approve [RUN] [ask=N] [COMMENT]',
     does: 'approve a request; in any answer, ask=N selects the question',
@@ -90,17 +104,19 @@ export function parse(text: string): Parsed {
   return { ok: true, command }
 }
 
+/** Removes the backticks around a copied command, and the word joiners of a notification's text. */
+export const asPasted = (text: string): string =>
+  text
+    .replaceAll(joiner, '')
+    .trim()
+    .replace(/^`([^`]*)`$/, '$1')
+
 /** A command, or the reason why the text is invalid. */
 type Reading = ChatCommand | string
 
 function commandIn(text: string): Reading {
-  // Users paste commands with their backticks, or from the terminal.
-  const words = wordsOf(
-    text
-      .trim()
-      .replace(/^`([^`]*)`$/, '$1')
-      .replace(/^quorate\s+/, ''),
-  )
+  // Users also paste commands from the terminal.
+  const words = wordsOf(asPasted(text).replace(/^quorate\s+/, ''))
   if (typeof words === 'string') return words
   const [first, ...rest] = words
   if (first === undefined) return { kind: 'help' }
@@ -116,14 +132,23 @@ function commandIn(text: string): Reading {
         ? `To answer a plan, say just "${typed}".`
         : { kind: 'answer', yes: name === 'yes' }
     case 'status':
-    case 'runs':
       return parseOne(name, rest, (cluster) => ({ kind: name, cluster }))
+    case 'runs':
+    case 'recoveries':
+      return parseList(name, rest)
     case 'show':
     case 'details':
+    case 'summary':
     case 'cancel':
       return parseOne(name, rest, (run) => ({ kind: name, run }))
     case 'runbooks':
-      return parseOne(name, rest, (about) => (about === undefined ? { kind: name } : { kind: 'help', about }))
+      return parseOne(name, rest, (about) =>
+        about === undefined
+          ? { kind: name }
+          : about === 'all'
+            ? { kind: name, all: true }
+            : { kind: 'help', about },
+      )
     case 'help':
       return parseOne(name, rest, (about) => ({ kind: 'help', about }))
     case 'enrol':
@@ -181,6 +206,16 @@ function parseOne(
   const [argument, ...more] = words.filter(({ text, quoted }) => quoted || text.toLowerCase() !== 'on')
   const command = more.length > 0 ? undefined : commandOf(argument?.text)
   return command ?? `Usage: ${usageOf(name)}.`
+}
+
+function parseList(kind: ListCommand['kind'], words: readonly Word[]): Reading {
+  const [isValid, of, cluster, page] =
+    /^(?: (?!(?:on|page)(?: |$))(\S+))?(?: on (\S+))?(?: page ([1-9]\d{0,2}))?$/i.exec(
+      words.map(({ text }) => ` ${text}`).join(''),
+    ) ?? []
+  if (isValid === undefined || (kind === 'recoveries' && of && cluster)) return `Usage: ${usageOf(kind)}.`
+  const names = kind === 'recoveries' ? { cluster: cluster ?? of } : { of, cluster }
+  return { kind, ...defined({ ...names, page: page === undefined ? undefined : Number(page) }) }
 }
 
 function parseRequest(kind: 'run' | 'plan', words: readonly Word[]): Reading {
@@ -307,7 +342,9 @@ function wordsOf(text: string): readonly Word[] | string {
   const pattern = /\s*((?:[^\s"“”„«»]+|["“”„«]([^"“”«»]*)["“”»])+|["“”„«»])/gy
   for (const [, word = ''] of text.trim().matchAll(pattern)) {
     if (/^["“”„«»]$/.test(word)) return 'Unmatched quotation mark.'
-    words.push({ text: word.replace(/["“”„«»]/g, ''), quoted: /^["“”„«]/.test(word) })
+    // A name that was copied as code can come with its backticks.
+    const bare = word.replace(/^([\w-]+=)?`([^`]+)`$/, '$1$2').replace(/["“”„«»]/g, '')
+    words.push({ text: bare, quoted: /^["“”„«]/.test(word) })
   }
   return words
 }

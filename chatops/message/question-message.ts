@@ -1,10 +1,11 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { decisionText } from '../../dsl/policy/decision-names.ts'
-import { code, item, type Line, linesOf, type Span, text, title } from '../../views/run/lines.ts'
+import { item, type Line, linesOf, type Span, text, title } from '../../views/run/lines.ts'
 import { questionView } from '../../views/run/question.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { Waiting } from '../../workflows/contract/ports.ts'
-import type { Choice, Message } from './message.ts'
+import { inChatWords } from './copyable.ts'
+import { botCommand, type Choice, type Message } from './message.ts'
 import type { DownMember } from '../../dsl/inventory/down-members.ts'
 import { downLines } from '../../views/run/headline.ts'
 
@@ -18,19 +19,18 @@ export function questionMessage(
   const { lead, how, choices } = questionView(waiting)
   const { approval: { typed } = {}, offers, ask, needsAsk } = waiting
   const named = ask === undefined ? run : `${run} ask=${ask}`
-  const details: readonly Span[] =
-    consoleUrl === undefined
-      ? ['More: ', code('details')]
-      : [{ kind: 'link', text: 'Details', url: consoleUrl }]
+  const link: readonly Span[] =
+    consoleUrl === undefined ? [] : ['  ', { kind: 'link', text: 'Console', url: consoleUrl }]
   return {
+    whole: `@quorate details ${run}`,
     lines: linesOf(
       downLines(down),
       title(questionTitle(waiting)),
-      lead,
-      text(`${how} `, ...details),
-      typed !== undefined && text('To confirm, send me: ', code(`confirm ${named} type="${typed}"`)),
-      needsAsk && text('To answer by text, specify the question: ', code(`${offers[0]} ${named}`)),
-      offers.includes('answer') && text('To answer, send me: ', code(`answer ${named} VALUE`)),
+      inChatWords(lead),
+      text(`${how} More: `, botCommand('details'), ...link),
+      typed !== undefined && text('To confirm, send me: ', botCommand(`confirm ${named} type="${typed}"`)),
+      needsAsk && text('To answer by text, specify the question: ', botCommand(`${offers[0]} ${named}`)),
+      offers.includes('answer') && text('To answer, send me: ', botCommand(`answer ${named} VALUE`)),
     ),
     // A choice that requires typed text gets no button.
     choices: choices.flatMap(({ kind, label, isDangerous }): readonly Choice[] =>
@@ -49,7 +49,7 @@ export function detailsMessage(waiting: Waiting, down?: readonly DownMember[]): 
     lines: [
       ...downLines(down),
       title(questionTitle(waiting)),
-      ...(evidence.length > 0 ? evidence : lead),
+      ...inChatWords(evidence.length > 0 ? evidence : lead),
       ...effects,
       ...terms,
     ],
@@ -63,7 +63,12 @@ export const questionTitle = (waiting: Waiting): string =>
 export function answeredMessage(
   question: string,
   asked: readonly Line[],
-  decisions: readonly DecisionEntry[] | undefined,
+  decisions:
+    | readonly Pick<
+        DecisionEntry,
+        'decision' | 'value' | 'by' | 'door' | 'comment' | 'signer' | 'emergency'
+      >[]
+    | undefined,
 ): Message {
   const answers = decisions?.map(({ decision, value, by, door, comment, signer, emergency }) => {
     const client = door.startsWith('chat:') ? '' : ` via ${door}`
@@ -75,7 +80,7 @@ export function answeredMessage(
       : answers.length === 0
         ? ['closed without an answer']
         : answers
-  return { lines: [title(question), ...asked, ...lines.map((line) => text(`→ ${line}`))] }
+  return { lines: [title(question), ...inChatWords(asked), ...lines.map((line) => text(`→ ${line}`))] }
 }
 
 const decidedTexts: Readonly<Partial<Record<string, string>>> = {

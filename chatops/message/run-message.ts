@@ -8,45 +8,41 @@ import { standingInOneLine } from '../../dsl/inventory/member-status.ts'
 import { reportPage } from '../../views/pages/run-page.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
-import { type Message, withText } from './message.ts'
-import {
-  item,
-  type Line,
-  linesOf,
-  type Span,
-  spanText,
-  text,
-  textLines,
-  title,
-} from '../../views/run/lines.ts'
+import { inChatWords } from './copyable.ts'
+import { botCommand, type Message } from './message.ts'
+import { code, item, type Line, linesOf, type Span, text, textLines, title } from '../../views/run/lines.ts'
 import { stateWords, shareOf, stepAppearances, stepNotes } from '../../views/run/run.ts'
-import { resultLines } from '../../views/run/result.ts'
+import { detailLines, resultLines } from '../../views/run/result.ts'
 import { countOf } from '../../dsl/util/text.ts'
 import { downLines, isBeforeStart } from '../../views/run/headline.ts'
-import { type RunLayout, runLayout, titleOf } from '../../views/run/layout.ts'
+import { runLayout, type StepList, titleOf } from '../../views/run/layout.ts'
 
 /** Renders a run's status. It has no live timer, so the message only needs editing when something changes. */
 export function runMessage(run: RunSnapshot): Message {
   const { startedMs, endedMs, open, sight } = run
-  const { headline, state, requester, steps, ...layout } = runLayout(run)
+  const { headline, state, steps, ...layout } = runLayout(run)
+  // The signature of a run that is starting has not been checked yet.
+  const requester =
+    run.signer === undefined && (run.phase ?? 'starting') === 'starting' ? '' : layout.requester
   const time =
     endedMs === undefined
       ? `${isBeforeStart(run) ? 'submitted' : 'started'} at ${clock(run.status?.startedMs ?? startedMs)}`
       : elapsed(endedMs - startedMs)
   return {
+    whole: detailsCommand(run),
     lines: linesOf(
-      headline,
+      inChatWords(headline),
       title(
         `${state.sign} ${layout.title}: ${state.word}, ${time}${requester && `, requested by ${requester}`}`,
       ),
-      stepLines(steps, run),
+      stepLines(steps.short, run),
       open && sight !== undefined && sight.members.length > 0 && text(standingText(sight)),
       layout.situation,
       layout.unconfirmed,
-      layout.isPaused && text('Say "resume" to continue.'),
+      layout.isPaused && text('To continue: ', botCommand('resume', run.id)),
       // A busy worker comes and goes, and each change would edit the message.
       !run.busy && layout.silence,
-      text(...linkSpans(run)),
+      text(...linkSpans(run), '  All steps: ', botCommand('details')),
     ),
   }
 }
@@ -66,32 +62,65 @@ export function endMessage(
   auditUrl: string | undefined,
   mention: readonly string[],
 ): Message {
-  const { ending, startedMs, endedMs = startedMs, availability, recovery } = run
+  const { ending, availability, recovery, by } = run
+  const result = ending?.phase === 'done' ? ending.result : undefined
+  if (result && run.runbook === incidentWorkflow) return incidentEnd(run, result.outputs, auditUrl)
+  const { cause } = runLayout(run)
+  return {
+    whole: detailsCommand(run),
+    lines: inChatWords(
+      linesOf(
+        outcomeLines(run),
+        cause !== '' && firstLines(cause, run),
+        cause !== '' && by !== undefined && text(`Started by ${identityText({ ...run, by })}.`),
+        resultLines(result?.outputs, recovery),
+        result?.skipped?.map(({ summary, reason }) => item(`Skipped: ${summary} (${reason})`)),
+        // A recovery's result has its outage already.
+        availability && !recovery && availabilityLines(availability).map((line) => text(line)),
+        text('More: ', code(detailsCommand(run))),
+        text(...linkSpans(run), '  ', reportSpan(run.id, auditUrl)),
+      ),
+    ),
+    ...(result === undefined && mention.length > 0 && { mention }),
+  }
+}
+
+/** Returns the members that a run has left down, and then how it ended. */
+function outcomeLines(run: RunSnapshot): readonly Line[] {
+  const { ending, startedMs, endedMs = startedMs, down = [] } = run
   const outputs = ending?.phase === 'done' ? ending.result.outputs : undefined
-  if (outputs && run.runbook === incidentWorkflow) return incidentEnd(run, outputs, auditUrl)
   const { problems } = outputs ?? {}
   const found = Array.isArray(problems) ? problems.length : 0
-  const sign = outputs === undefined ? '❌' : found > 0 ? '⚠️' : '✅'
+  const sign = outputs === undefined ? '❌' : found + down.length > 0 ? '⚠️' : '✅'
   const verdict = found === 0 ? '' : `, with ${countOf(found, 'problem')}`
+  return linesOf(
+    downLines(down, true),
+    title(`${sign} ${titleOf(run)}: ${stateWords(run)} after ${elapsed(endedMs - startedMs)}${verdict}`),
+  )
+}
+
+const MOST_DETAILED_STEPS = 60
+
+/** Renders what the status and the result leave out: all phases and changes, the whole error and the other outputs. */
+export function runDetailsMessage(run: RunSnapshot): Message {
+  const { id, open, ending, availability, recovery } = run
+  const { headline, state, cause, steps, ...layout } = runLayout(run)
+  const outputs = ending?.phase === 'done' ? ending.result.outputs : undefined
+  const { earlier, shown, later } = steps.short.around(steps.outline, MOST_DETAILED_STEPS)
+  const rows = shown.map((step) => (step.role === 'phase' ? title(step.summary) : stepLine(step)))
   return {
-    lines: linesOf(
-      outputs === undefined && downLines(run.status?.down),
-      title(`${sign} ${titleOf(run)}: ${stateWords(run)} after ${elapsed(endedMs - startedMs)}${verdict}`),
-      ending !== undefined &&
-        ending.phase !== 'done' &&
-        firstLines(
-          `${ending.message}${run.by ? `\nStarted by ${identityText({ ...run, by: run.by })}.` : ''}`,
-        ),
-      resultLines(outputs, recovery).map((line) => ({
-        ...line,
-        spans: line.spans.map((span) => withText(span, inChat(spanText(span)))),
-      })),
-      ending?.phase === 'done' &&
-        ending.result.skipped?.map(({ summary, reason }) => item(`Skipped: ${summary} (${reason})`)),
-      availability && availabilityLines(availability).map((line) => item(line)),
-      text(...linkSpans(run), '  ', reportSpan(run.id, auditUrl)),
+    lines: inChatWords(
+      linesOf(
+        open ? [...headline, title(`${state.sign} ${layout.title}: ${state.word}`)] : outcomeLines(run),
+        layout.silence,
+        cause !== '' && textLines(cause),
+        resultLines(outputs, recovery),
+        detailLines(outputs, recovery),
+        availability && availabilityLines(availability).map((line) => text(line)),
+        [...earlier.map((note) => text(note)), ...rows, ...later.map((note) => text(note))],
+        text('Everything: ', code(`quorate show ${id} --json`)),
+      ),
     ),
-    ...(outputs === undefined && mention.length > 0 && { mention }),
   }
 }
 
@@ -100,7 +129,7 @@ export function diagnosisMessage(run: RunSnapshot): Message | undefined {
   const { note } = run.status?.view.steps.find(({ status }) => status === 'running') ?? {}
   return note === undefined || !run.open
     ? undefined
-    : { lines: linesOf(title(`🔔 ${titleOf(run)}`), firstLines(inChat(note))) }
+    : { lines: linesOf(title(`🔔 ${titleOf(run)}`), inChatWords(firstLines(note, run))) }
 }
 
 function incidentEnd(
@@ -112,7 +141,7 @@ function incidentEnd(
   return {
     lines: linesOf(
       title(`${sign} ${run.status?.title ?? 'Alert'}: ${run.cluster ?? 'the cluster'} ${state}`),
-      firstLines(inChat([findings].flat().map(asText).join('\n'))),
+      inChatWords(firstLines([findings].flat().map(asText).join('\n'), run)),
       text(...linkSpans(run), '  ', reportSpan(run.id, auditUrl)),
     ),
   }
@@ -122,10 +151,18 @@ const FINISHED_STEPS_SHOWN = 2
 
 /** Lists the current steps and the most recently finished ones, with counts for the other steps. */
 function stepLines(
-  { all, current, finished, working }: RunLayout['steps'],
+  { all, ...steps }: StepList,
   { progress: [progress], open }: RunSnapshot,
 ): readonly Line[] {
-  const pending = all.length - current.length - finished.length
+  // The outline repeats a phase's heading after each inner phase. Only the innermost one that has been reached is shown.
+  const reached = all.findLastIndex(({ role, status }) => role !== 'phase' && status !== 'pending')
+  const heading = all.slice(0, Math.max(1, reached)).findLast(({ role }) => role === 'phase')
+  const current = steps.current.filter((step) => step.role !== 'phase' || step === heading)
+  const working = open && current.findLast(({ status }) => status === 'running')
+  const finished = steps.finished.filter(({ role }) => role !== 'phase')
+  const pending = all.filter(
+    (step) => step.status === 'pending' && step.role !== 'phase' && !current.includes(step),
+  ).length
   const earlier = finished.slice(0, -FINISHED_STEPS_SHOWN)
   const skipped = earlier.filter(({ status }) => status === 'skipped')
   const others = earlier.length - skipped.length
@@ -169,7 +206,7 @@ const linkSpans = ({ id, link, consoleLink }: RunSnapshot): readonly Span[] => [
   ...(link === undefined ? [] : ['  ', { kind: 'link', text: 'Temporal UI', url: link } as const]),
 ]
 
-function reportSpan(run: string, auditUrl: string | undefined): Span {
+export function reportSpan(run: string, auditUrl: string | undefined): Span {
   if (auditUrl === undefined) return { kind: 'code', text: `quorate audit report ${run}` }
   return { kind: 'link', text: 'Report', url: reportPage(auditUrl, run) }
 }
@@ -177,14 +214,13 @@ function reportSpan(run: string, auditUrl: string | undefined): Span {
 const MOST_LINES = 12
 
 /** Returns the first lines of the text and a count of the omitted lines. */
-function firstLines(written: string): readonly Line[] {
+function firstLines(written: string, run: RunSnapshot): readonly Line[] {
   const lines = textLines(written)
   const more = lines.length - MOST_LINES
-  return linesOf(lines.slice(0, MOST_LINES), more > 0 && text(`… ${countOf(more, 'more line')}`))
+  return linesOf(
+    lines.slice(0, MOST_LINES),
+    more > 0 && text(`… ${countOf(more, 'more line')}: `, code(detailsCommand(run))),
+  )
 }
 
-/** Rewrites CLI commands in the text as their chat equivalents. */
-const inChat = (written: string): string =>
-  written
-    .replace(/\bquorate run (\S+) (?:-c|--cluster) (\S+)/g, '@quorate run $1 on $2')
-    .replace(/ (?:-i|--input) (?=\w+=)/g, ' ')
+const detailsCommand = ({ id }: RunSnapshot): string => `@quorate details ${id}`

@@ -91,15 +91,18 @@ describe('a message that exceeds the limits', () => {
       },
     ],
   ]
-  test.each(cases)('%s ends with "…"', (_what, message) => {
+  test.each(cases)('%s is cut, and says so', (_what, message) => {
     const all = {
       ...message,
+      whole: '@quorate details r',
       choices: choiceWords.map((word) => ({ word, label: 'l'.repeat(100) })),
       mention: Array.from({ length: 100 }, (_, at) => `T0TEAM/U${at}`),
     }
     const { blocks, text } = renderForSlack(all)
     expect(JSON.stringify(blocks).length).toBeLessThan(13_000)
-    expect(readBlocks(messageBlocks.parse(blocks))).toMatch(/…(\n(@U\d+ )+)$/)
+    expect(readBlocks(messageBlocks.parse(blocks))).toMatch(
+      /\nThis message is cut.* The rest: @quorate details r\n(@U\d+ )+$/,
+    )
     expect(text.length).toBeLessThanOrEqual(10_000)
   })
 })

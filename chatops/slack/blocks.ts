@@ -1,23 +1,23 @@
 import type { types } from '@slack/bolt'
 import { shortened } from '../../dsl/util/text.ts'
 import {
+  type Capacity,
   type Choice,
-  cutLines,
-  inert,
+  displayedLines,
+  joiner,
   legible,
   type Message,
   plainText,
-  withText,
 } from '../message/message.ts'
 import { userOf } from './account.ts'
-import { type Line, type Span, spanText } from '../../views/run/lines.ts'
+import type { Line, Span } from '../../views/run/lines.ts'
 
 type RichText = types.RichTextBlock
 type Part = types.RichTextBlockElement
 
 /**
  * Renders a message as rich text blocks, in which Slack parses no markup, and as plain text for notifications. A
- * message that exceeds Slack's limits is truncated with "…". The limits are 50 blocks, 25 buttons, 3,000 characters per
+ * message that exceeds Slack's limits is cut. The limits are 50 blocks, 25 buttons, 3,000 characters per
  * text element and about 13,000 for all blocks together. The last limit is undocumented:
  * https://github.com/slackapi/bolt-js/issues/2509.
  */
@@ -32,15 +32,23 @@ export function renderForSlack(message: Message): {
   return { text: text === '' ? '…' : text, blocks: [...richText(message), ...buttons(message.choices ?? [])] }
 }
 
+/** Breaks up URLs, host names and mentions in the text of a notification, which the channel does not show. */
+const inert = (text: string): string =>
+  legible(text.replace(/[^\S\n]+/g, ' '))
+    .replace(/:\/\//g, `:${joiner}//`)
+    .replace(/@(?=\S)/g, `@${joiner}`)
+    .replace(/(?<=[\p{L}\d])\.(?=\p{L}{2,})/gu, `.${joiner}`)
+
 const escapes: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
 const NOTIFICATION_CHARACTERS = 2_000
-/** The share of the 13,000-character limit used for text. The rest is reserved for buttons and mentions. */
-const JSON_CHARACTERS = 9_000
+/** Text gets 9,000 of the 13,000 characters, and buttons and mentions the rest. The JSON around a span takes 80. */
+export const slackCapacity: Capacity = { most: 9_000, sizeOf: (span) => JSON.stringify(span).length + 80 }
 const MOST_MENTIONS = 20
 const MOST_BUTTONS = 25
 
-function richText({ lines, mention = [] }: Message): RichText[] {
-  const parts = grouped(withinSlackLimits(lines)).map(part)
+function richText(message: Message): RichText[] {
+  const { mention = [] } = message
+  const parts = grouped(displayedLines(message, slackCapacity)).map(part)
   const users = mention
     .slice(0, MOST_MENTIONS)
     .map((account): types.RichTextElement => ({ type: 'user', user_id: userOf(account) }))
@@ -97,21 +105,6 @@ function element(span: Span, line: Line['kind']): Element {
     ? { type: 'link', url: span.url, text, ...styled }
     : { type: 'text', text, ...styled }
 }
-
-/** Removes control characters and empty spans, and truncates the lines to fit Slack's limits. */
-function withinSlackLimits(lines: readonly Line[]): readonly Line[] {
-  const clean = lines.map(({ kind, spans }) => ({
-    kind,
-    spans: spans
-      .map((span) => withText(span, shortened(legible(spanText(span)), SPAN_CHARACTERS)))
-      .filter((span) => spanText(span) !== ''),
-  }))
-  return cutLines(clean, JSON_CHARACTERS, (span) => JSON.stringify(span).length + SPAN_OVERHEAD)
-}
-
-const SPAN_CHARACTERS = 3_000
-/** Size of the JSON that wraps each span. */
-const SPAN_OVERHEAD = 80
 
 function buttons(choices: readonly Choice[]): types.ActionsBlock[] {
   const elements = choices.slice(0, MOST_BUTTONS).map(({ word, label, danger }): types.Button => ({

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { type ChatEvent, refusalReasons, refusedFor } from '../core/platform.ts'
-import { isAnswerWord } from '../message/grammar.ts'
+import { asPasted, isAnswerWord } from '../message/grammar.ts'
 import type { SlackUser, SlackIdentity } from './account.ts'
 
 /** A message. Events and the channel history use the same format: https://docs.slack.dev/reference/events/message. */
@@ -86,10 +86,10 @@ export const whyRefused = (
   refused ?? (channels.includes(channel) ? undefined : 'this channel is not listed in QUORATE_SLACK_CHANNELS')
 
 export const mentions = (text: string, { user }: SlackIdentity): boolean =>
-  text.includes(`<@${user}>`) || text.includes(`<@${user}|`) || typedMention.test(text)
+  text.includes(`<@${user}>`) || text.includes(`<@${user}|`) || typedMention.test(asPasted(text))
 
 /** Slack leaves a mention as plain text unless the user picks the name from the autocomplete list. */
-const typedMention = /^[@!]\u2060?quorate(?:[:,]|(?=\s|$))/i
+const typedMention = /^[@!]quorate(?:[:,]|(?=\s|$))/i
 
 /** Converts a Slack timestamp (seconds with six decimals). Timestamps also serve as ids and sort as strings. */
 export const msOf = (ts: string): number => Math.floor(Number(ts) * 1000)
@@ -99,7 +99,7 @@ export const msOf = (ts: string): number => Math.floor(Number(ts) * 1000)
  * `<target|label>`, and turns host names into links. https://docs.slack.dev/messaging/formatting-message-text
  */
 export function readable(text: string, self: SlackIdentity): string {
-  return text
+  return asPasted(text)
     .replace(typedMention, '')
     .replace(/<([^<>|]*)(?:\|([^<>]*))?>/g, (_, target: string, label: string | undefined) => {
       if (target === `@${self.user}`) return ' '

@@ -2,7 +2,7 @@ import type { Message } from '../message/message.ts'
 import { type Platform, Unavailable } from '../core/platform.ts'
 import { type SlackIdentity, findSelf } from './account.ts'
 import { slackErrorCode, openApi } from './api.ts'
-import { renderForSlack } from './blocks.ts'
+import { renderForSlack, slackCapacity } from './blocks.ts'
 import { modal } from './form.ts'
 import { findPosted, metadataOf } from './history.ts'
 import { listenToSlack } from './listen.ts'
@@ -20,6 +20,7 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
     // One message per second per channel, with short bursts, and 50 edits per minute:
     // https://docs.slack.dev/apis/web-api/rate-limits
     rate: { burst: 5, everyMs: 1_200 },
+    capacity: slackCapacity,
     rooms: () => Promise.resolve(settings.channels),
     listen: (handlers, since, signal) => listenToSlack({ settings, api, log, self }, handlers, since, signal),
     async post({ key, place, message, again }) {

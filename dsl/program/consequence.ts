@@ -19,7 +19,7 @@ export type Consequence = {
   readonly kind: ConsequenceKind
   /** Plain text for the long form. */
   readonly text: string
-  /** Replaces `text` in the short form. For a note, it is the subject that the last line names. */
+  /** Replaces `text` in the short form. A note's is the subject that the last line names, unless it is a sentence. */
   readonly brief?: string
   /** Identifies the consequence within a run, so that the run does not ask about it twice. */
   readonly code?: string

@@ -31,3 +31,10 @@ export function objectsIn(part: unknown): readonly ProgramFields[] {
 const objectsInRecord = cached((part: ProgramFields): readonly ProgramFields[] =>
   part['kind'] === 'literal' ? [] : [part, ...Object.values(part).flatMap(objectsIn)],
 )
+
+/** Returns the steps and all steps within them, except those of the runbooks that they call. */
+export const withoutCallees = (steps: readonly Step[] = []): readonly Step[] =>
+  steps.flatMap((step) => {
+    const body = 'steps' in step && step.kind !== 'call' ? step.steps : []
+    return [step, ...[body, step.undo, step.rescue, step.always].flatMap((some) => withoutCallees(some))]
+  })

@@ -71,8 +71,15 @@ export function limitsSuite(
         // Allow one edit, because a run may have been announced just before it started waiting.
         expect((await stage.said()).filter(({ edits }) => edits > 1)).toEqual([])
         await ask(`approve ${started[0]?.id}`, /Accepted: approve/)
+        // A click is acknowledged as quickly, even after replies have used up their share.
+        const { id: question } = await heardFrom(stage, /About n1: go on\?/)
+        for (let reply = 0; reply < 6; reply++) await grace.say('help show')
+        const clickedMs = Date.now()
+        await grace.choose(question, 'approve')
+        await heardFrom(stage, /About n1: go on\?\n→ approved by grace/)
+        tookMs.push(Date.now() - clickedMs)
         await heardFrom(stage, /Just ask: done after/, { timeoutMs: 300_000 })
-        for (const { handle } of started.slice(1)) await handle.terminate()
+        for (const { handle } of started.slice(2)) await handle.terminate()
         if (waitMs > 0)
           console.log(
             `${stage.platform}: ${tookMs.length} answers, the slowest after ${Math.max(...tookMs)} ms`,

@@ -291,5 +291,4 @@ const readable = (html: string): string =>
     .replace(/<br>|<\/?pre>/g, '\n')
     .replace(/<[^>]*>/g, '')
     .replace(/&#(\d+);/g, (_, code: string) => String.fromCodePoint(Number(code)))
-    .replaceAll('\u2060', '')
     .trim()

@@ -125,7 +125,7 @@ export function chatSuite(
       await eve.say('enrol bcdf-ghjk-mnpq-rstv')
       await refusedTo(eve, /This code is invalid/)
       ;[ada, grace, bob] = [await enrolled('ada'), await enrolled('grace'), await enrolled('bob')]
-      const { text } = await answerTo(bob, 'runs', /There are no runs|Runs/)
+      const { text } = await answerTo(bob, 'runs', /Found no runs|Runs/)
       expect(text).not.toContain('is not enrolled')
     })
 
@@ -254,8 +254,12 @@ export function chatSuite(
           signer: 'gateway',
         },
       ])
+      await heardFrom(stage, /Ask, and do little.*: done after/)
       // The room still shows what was planned and what was approved.
       await heardFrom(stage, /About names: go on\?\n→ approved by grace/)
+      await answerTo(ada, `reject ${run}`, /Question 1 \("agree"\) was already answered: approve, by grace/)
+      await answerTo(bob, 'runs ask-only', new RegExp(`^Runs of ask-only\n• ${run} done`))
+      await answerTo(bob, 'recoveries', /^The audit log has no recoveries/)
       await heardFrom(stage, /^📋.*note=names.*→ Confirmed by ada/s)
     })
 
@@ -268,7 +272,7 @@ export function chatSuite(
           return heardFrom(stage, pattern, { after })
         }
         await typed(ada, '@quorate help', /run RUNBOOK/)
-        await typed(ada, '@quorate runbooks', /The cluster has lost quorum: etcd-recover/)
+        await typed(ada, '@quorate runbooks', /^Main runbooks.*etcd-recover.*@quorate runbooks all/s)
         await typed(ada, '@quorate run migrate', /Did you mean "etcd-migrate-cluster" or "etcd-migrate-node"/)
         await typed(ada, '@quorate run ask-only on demo note=typed', /Run this plan\?/)
         await typed(ada, 'yes', /start with my name: @quorate yes/)
@@ -278,7 +282,7 @@ export function chatSuite(
         const [run = ''] = await openRuns()
         await typed(grace, '@quorate yes', /A run is waiting for a decision here/, question.thread)
         await typed(grace, '@quorate take a backup of demo', /closest matching.*run etcd-backup on demo/s)
-        await typed(grace, '@quorate is demo ok?', /Did you mean "status demo"/)
+        await typed(grace, '@quorate is demo ok?', /Did you mean @quorate status demo/)
         await typed(grace, '@quorate cancel', /The only active run is .*, started by ada/)
         await typed(grace, '@quorate run move-with-consent on demo', /which member/)
         await typed(grace, '@quorate cancel', /^Nothing was started/)

@@ -81,3 +81,13 @@ test('a warning is left out only for the first problem, change and loss, and for
     }),
   )
 })
+
+test('a note whose brief is a sentence is shown if there is room, and displaces nothing', () => {
+  const note = { kind: 'note', text: 'long', brief: 'Restart the clients.' } as const
+  expect(shortForm([note, { kind: 'undo', text: 'No rollback.' }])).toEqual([
+    'No rollback.',
+    'Restart the clients.',
+  ])
+  const undos = Array.from({ length: briefRows - 2 }, () => ({ kind: 'undo', text: 'No rollback.' }) as const)
+  expect(shortForm([note, ...undos]).at(-1)).toBe('1 more in the details: Restart the clients.')
+})

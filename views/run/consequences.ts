@@ -62,7 +62,12 @@ export function shortForm(all: readonly Consequence[]): readonly string[] {
   const lines = inOrder(all)
   const shown = new Set(lines.filter(({ isEssential }) => isEssential))
   let rows = [...shown].reduce((sum, { short }) => sum + rowsOf(short), countRows)
-  for (const line of precedence.flatMap((kind) => lines.filter((one) => one.kind === kind))) {
+  const ranked = precedence.flatMap((kind) => lines.filter((one) => one.kind === kind))
+  // A note's brief is usually a subject. One that is a sentence gets any room that is left.
+  for (const line of [
+    ...ranked,
+    ...lines.filter(({ kind, brief }) => kind === 'note' && brief?.endsWith('.')),
+  ]) {
     if (shown.has(line)) continue
     rows += rowsOf(line.short)
     if (rows > briefRows) break

@@ -83,15 +83,21 @@ export const planSummary = (plan: Plan): readonly string[] => [
 
 const MOST_STEPS = 15
 
-/** Lists the steps that make changes. The others are only counted. */
-export function changeLines({ steps }: Plan): readonly string[] {
+/** Returns the steps that make changes, and those of them that a summary names. */
+export function plannedChanges({ steps }: Plan) {
   const changes = steps.filter(
     ({ effect, happens, preview }) =>
       effect !== undefined && effect !== 'read' && happens !== 'no' && preview?.there !== true,
   )
-  if (changes.length === 0) return ['No changes would be made right now.']
   // In a summary, `…` stands for a value that is only known at run time.
   const shown = changes.filter(({ summary }) => !summary.includes('…')).slice(0, MOST_STEPS)
+  return { changes, shown }
+}
+
+/** Lists the steps that make changes. The others are only counted. */
+export function changeLines(plan: Plan): readonly string[] {
+  const [{ steps }, { changes, shown }] = [plan, plannedChanges(plan)]
+  if (changes.length === 0) return ['No changes would be made right now.']
   const more = changes.length - shown.length
   const open = changes.some(({ summary }) => summary.includes('…'))
     ? `, which ${more === 1 ? 'depends' : 'depend'} on what the run finds`

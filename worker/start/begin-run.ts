@@ -113,11 +113,24 @@ export const traitsOf = (
   run: LoadedRun,
   inventory: Inventory,
   catalogue: WorkerParts['catalogue'],
-): Pick<LoadedRun, 'services' | 'watch' | 'recovers'> => ({
+): Pick<LoadedRun, 'services' | 'watch' | 'recovers' | 'idleActions'> => ({
+  ...idleActionsOf(run, inventory, catalogue),
   ...servicesOf(run, inventory, catalogue),
   ...watchSpecOf(run, inventory, catalogue),
   ...(Object.values(run.program.actions).some((one) => one.recovery === 'survey') && { recovers: true }),
 })
+
+function idleActionsOf(
+  loaded: Loaded,
+  { clusters }: Inventory,
+  catalogue: WorkerParts['catalogue'],
+): Pick<LoadedRun, 'idleActions'> {
+  const cluster = own(clusters, clusterOf(loaded) ?? '')
+  const idleActions = Object.keys(loaded.program.actions).filter(
+    (name) => cluster && catalogue.get(name)?.appliesTo?.(cluster) === false,
+  )
+  return idleActions.length > 0 ? { idleActions } : {}
+}
 
 function servicesOf(
   loaded: Loaded,

@@ -26,6 +26,8 @@ export interface Ports {
   readonly inTurn?: (<Value>(work: () => Promise<Value>) => Promise<Value>) | undefined
   /** Set for runs that predate loop limits. They execute every step, to match their histories. */
   readonly unlimited?: true | undefined
+  /** See `LoadedRun`. */
+  readonly idleActions?: readonly string[] | undefined
   /** True for a run whose history has a rollback that was withdrawn here, at a skippable step. */
   withdrewAtSkippable?(): boolean
   /** Called before each step. Returns a promise to await if the run must yield to other runs. */

@@ -495,6 +495,8 @@ export interface LoadedRun extends RunBasis, RunFlags {
   readonly hasWindows?: true
   /** The time for which a plan checks the windows. Default: now. */
   readonly windowsAtMs?: number
+  /** The actions that had nothing to do on the run's cluster at its start. Only used in texts. */
+  readonly idleActions?: readonly string[]
   /** True if the program may recover a cluster. */
   readonly recovers?: true
   /** Set if the run changes a cluster. */

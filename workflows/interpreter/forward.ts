@@ -444,9 +444,11 @@ export class Forward implements Direction {
         : { abort: 'nothing has changed yet; reject it to stop the run' }),
     }
     const kinds = [consentTo(approval), 'reject', 'rollback', 'abort'] as const
-    const { program, outline } = this.#run
+    const { program, outline, ports } = this.#run
     const upcoming =
-      consentTo(approval) === 'approve' ? upcomingChanges(program.actions, outline.pending()) : []
+      consentTo(approval) === 'approve'
+        ? upcomingChanges(program.actions, outline.pending(), ports.idleActions)
+        : []
     const shown =
       consentTo(approval) === 'approve' && !approval.overrides ? withHooksNamed(approval, program) : approval
     return {

@@ -1,5 +1,6 @@
 import { readsBy, readsByTemplate } from '../../dsl/expression/expression.ts'
 import type { Program, Step, Template } from '../../dsl/program/program.ts'
+import { withoutCallees } from '../../dsl/program/every-step.ts'
 import { cached } from '../../dsl/util/cached.ts'
 import type { PlanPorts } from '../contract/plan.ts'
 import type { PreflightRequest, UpcomingChange } from '../contract/preflight.ts'
@@ -56,12 +57,6 @@ function neededIn(steps: readonly Step[], outputs: readonly Template[]): readonl
     return neededIn(step.steps, isUsed ? Object.values(step.output ? [step.output] : step.outputs) : [])
   })
 }
-
-const withoutCallees = (steps: readonly Step[] = []): readonly Step[] =>
-  steps.flatMap((step) => {
-    const body = 'steps' in step && step.kind !== 'call' ? step.steps : []
-    return [step, ...[body, step.undo, step.rescue, step.always].flatMap((some) => withoutCallees(some))]
-  })
 
 function templatesOf(step: Step): readonly Template[] {
   if (step.kind === 'set') return Object.values(step.set)

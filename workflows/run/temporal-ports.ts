@@ -68,6 +68,7 @@ export class TemporalPorts implements Ports {
   readonly #session: RunSession
   readonly #loaded: LoadedRun
   readonly #handOver: HandOver
+  readonly idleActions: LoadedRun['idleActions']
   /**
    * The number of calls in this execution. To avoid an infinite loop, the run makes at least one call before it
    * continues as new.
@@ -83,6 +84,7 @@ export class TemporalPorts implements Ports {
     this.#session = session
     this.#loaded = loaded
     this.#handOver = handOver
+    this.idleActions = loaded.idleActions
     const startedAt = new Date(session.startedMs).toISOString()
     if (loaded.preflight)
       this.preflight = (ended) =>

@@ -4,7 +4,7 @@ import type { NamedSecrets } from '../../common/redact/secrets.ts'
 import { cached } from '../../../dsl/util/cached.ts'
 import type { ActionSpec, JsonSchema, PreconditionSpec, NameKind } from '../../../dsl/program/action-spec.ts'
 import type { ClusterModel } from '../../../dsl/inventory/cluster-model.ts'
-import type { Inventory } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { InventoryText } from '../../../dsl/inventory/inventory-parts.ts'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
@@ -220,6 +220,8 @@ export interface Action extends ActionSpec {
   readonly declaresHarm?: true
   /** Set for an emergency stop, which goes on if most hosts are off. The lock leases on the others still count. */
   readonly needsNoMajority?: true
+  /** Returns false if the inventory gives the action nothing to do on this cluster. Questions then do not announce it. */
+  readonly appliesTo?: (cluster: Cluster) => boolean
   /** Validates an input. Throws an `InputError` that lists every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
   /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */
@@ -369,13 +371,13 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
 ): Action {
   const { name, title, doc, effect, needs, subject, example, input, output, preconditions = [] } = definition
   const { service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt } = definition
-  const { needsNoMajority, replaces, backsUp } = definition
+  const { needsNoMajority, replaces, backsUp, appliesTo } = definition
   const asInput = z.custom<z.output<In>>()
   const inputOf = cached(({ inputs }: Pick<PreconditionSpec, 'inputs'>) => partOf(input, inputs))
   return Object.freeze({
     ...{ name, title, doc, effect, needs, subject, example },
     ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt }),
-    ...defined({ needsNoMajority, replaces, backsUp }),
+    ...defined({ needsNoMajority, replaces, backsUp, appliesTo }),
     ...(definition.harm && { declaresHarm: true as const }),
     input: z.toJSONSchema(input, { io: 'input' }) as JsonSchema,
     output: z.toJSONSchema(output) as JsonSchema,

@@ -3,6 +3,7 @@ import { Misconfigured, type Platform } from '../../../chatops/core/platform.ts'
 import { appManifest } from '../../../chatops/slack/manifest.ts'
 import { type Command, UsageError } from '../../command.ts'
 import { withInterrupt } from '../../interrupt.ts'
+import { chatStoreFile } from './people.ts'
 
 const shared = `The bot also needs Temporal, the inventory and QUORATE_POLICY. Use the same policy as the workers. It must have \`allow\` or \`chat\`, and this
 gateway's key listed under \`signers\`. Optional settings:
@@ -12,6 +13,7 @@ gateway's key listed under \`signers\`. Optional settings:
   QUORATE_CHATOPS_RATE      the server's rate limit, such as 10/50s
   QUORATE_CHATOPS_METRICS   HOST:PORT for metrics
   QUORATE_REMIND            delay before the first reminder (default 15m)
+  QUORATE_AUDIT             the audit log, for "recoveries" (default: that of the local worker)
   QUORATE_CONSOLE_URL       the URL of \`quorate serve\`, for links
   QUORATE_AUDIT_URL         the URL of \`quorate audit serve\`, for links`
 
@@ -69,7 +71,9 @@ function gateway(name: 'matrix' | 'slack', { details, open }: Kind): Command {
     details,
     run: async ({ environment, terminal }) => {
       const ready = (signer: string): void =>
-        terminal.err(`Ready. Listening on ${name} and signing decisions as "${signer}".`)
+        terminal.err(
+          `Ready. Listening on ${name} and signing decisions as "${signer}". Enrolled users are in ${chatStoreFile(environment)}.`,
+        )
       await withInterrupt(async (signal) => {
         const { serveChat } = await import('./serve.ts')
         await serveChat(await open(environment), { environment, say: terminal.err, ready, signal })

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { People } from '../../../chatops/core/people.ts'
 import { closeAfter } from '../../../dsl/util/attempt.ts'
@@ -17,13 +18,19 @@ export const chatStoreFile = (environment: NodeJS.ProcessEnv): string =>
     'chatops.db',
   )
 
-/** Creates the `run` function of a command that works on the enrolled users. */
+/** Creates the `run` function of a command that works on the enrolled users. It refuses a database that no bot uses. */
 const withPeople =
   (use: (people: People, invocation: Invocation) => Promise<void>): Command['run'] =>
   async (invocation) => {
     const { openChatStore } = await import('../../../chatops/core/store.ts')
-    const store = openChatStore(chatStoreFile(invocation.environment))
-    await closeAfter(store, ({ people }) => use(people, invocation))
+    const file = chatStoreFile(invocation.environment)
+    const unused = new UsageError(
+      `No chat bot has used ${file}. Start the bot first, and run this command on its machine with its QUORATE_STATE or QUORATE_HOME. Nothing was changed.`,
+    )
+    if (!existsSync(file)) throw unused
+    await closeAfter(openChatStore(file), ({ people, hasServed }) =>
+      hasServed() ? use(people, invocation) : Promise.reject(unused),
+    )
   }
 
 export const enrol: Command = {
@@ -31,7 +38,7 @@ export const enrol: Command = {
   usage: 'NAME [--within 15m]',
   summary: 'create a code that links a chat account to the operator NAME',
   details: `The first account that sends "enrol CODE" to the bot is linked to NAME, so give the code only to that user. The code can be used only once.
-NAME must have a role in the policy. Run this command on the machine that runs the gateway.`,
+NAME must have a role in the policy. Run this command on the bot's machine, with the bot's QUORATE_STATE or QUORATE_HOME.`,
   flags: { within: { value: 'TIME', help: 'how long the code is valid (default 15m)' } },
   positionals: { min: 1, max: 1 },
   run: withPeople(async (people, { positionals: [name = ''], flags, terminal, environment, print }) => {
@@ -41,7 +48,7 @@ NAME must have a role in the policy. Run this command on the machine that runs t
     const code = people.offer(name, untilMs)
     print({ operator: name, code, until: iso(untilMs) }, `enrol ${code}`)
     terminal.err(
-      `${name} must send this to the bot within ${durationText(withinMs)}, from their own account.`,
+      `${name} must send this within ${durationText(withinMs)}, from their own account, to the bot that uses ${chatStoreFile(environment)}.`,
     )
   }),
 }
@@ -92,9 +99,9 @@ export const refused: Command = {
   summary: 'list rejected chat requests, newest first',
   flags: { limit: { value: 'N', help: 'the maximum number of requests (default 50)' } },
   run: withPeople(async (enrolled, invocation) => {
-    const attempts = enrolled
-      .attempts(limitOf(invocation.flags, 50))
-      .map(({ atMs, ...one }) => ({ at: iso(atMs), ...one }))
+    const limit = limitOf(invocation.flags, 50)
+    const found = enrolled.attempts(limit + 1)
+    const attempts = found.slice(0, limit).map(({ atMs, ...one }) => ({ at: iso(atMs), ...one }))
     printList(invocation, {
       json: attempts,
       head: ['TIME', 'ACCOUNT', 'MESSAGE', 'REASON'],
@@ -106,5 +113,6 @@ export const refused: Command = {
       ]),
       none: 'No requests have been rejected.',
     })
+    if (found.length > limit) invocation.terminal.err('Older requests are not shown. Raise --limit.')
   }),
 }

@@ -19,6 +19,7 @@ import { persistentStateDirectory } from '../../home.ts'
 import { inventoryFile } from '../../files/inventory-file.ts'
 import { cachedRunbooks, programsOf } from '../../files/runbook-files.ts'
 import { chatStoreFile } from './people.ts'
+import { recoveriesReader } from './recoveries.ts'
 
 interface Serving {
   readonly environment: NodeJS.ProcessEnv
@@ -44,7 +45,18 @@ export async function serveChat(
   // Compiling the runbooks takes seconds, so do it now to keep the first chat response fast.
   await files.programs()
   const log = (line: string): void => say(`${new Date().toISOString()} ${line}`)
-  const parts = { platform, store, files, key, metrics, log, ready: () => ready(key.signer), ...settings }
+  const readRecoveries = recoveriesReader(environment, log)
+  const parts = {
+    platform,
+    store,
+    files,
+    readRecoveries,
+    key,
+    metrics,
+    log,
+    ready: () => ready(key.signer),
+    ...settings,
+  }
   try {
     await withConnection({ environment }, (connection) =>
       runGateway(

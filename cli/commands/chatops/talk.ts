@@ -67,7 +67,7 @@ async function converse(
     const thread = state.thread && { 'm.relates_to': { rel_type: 'm.thread', event_id: state.thread } }
     const content = {
       msgtype: 'm.text',
-      body: `@quorate ${line.replace(/^@\u2060?quorate\b\s*/, '')}`,
+      body: `@quorate ${line.replace(/^@quorate\b\s*/, '')}`,
       ...thread,
     }
     const transaction = randomUUID()

@@ -25,11 +25,13 @@ function listingMembers<File extends DependentFile, Found extends object = objec
   /** Finds the file to edit, if the inventory can name a directory. */
   locate?: (file: DependentFile, context: ActionContext) => Promise<Found>,
 ) {
+  const appliesTo = (cluster: Cluster) => filesOf(cluster.after, cluster).length > 0
   return {
     ...afterChange,
     timeoutMs: 120_000,
+    appliesTo,
     preconditions: [
-      oneCluster((cluster) => filesOf(cluster.after, cluster).length > 0),
+      oneCluster(appliesTo),
       fileReplaceable((cluster) => filesOf(cluster.after, cluster), locate),
     ],
     run: async (asked: { readonly cluster: string }, context: ActionContext) => {

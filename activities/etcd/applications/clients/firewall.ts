@@ -41,6 +41,7 @@ export const firewallPorts = defineAction({
       .describe('Additional peer addresses to allow during an address change'),
   }),
   timeoutMs: 300_000,
+  appliesTo: ({ after }) => after.firewall !== undefined,
   preconditions: [oneCluster(({ after }) => after.firewall !== undefined)],
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)

@@ -30,6 +30,9 @@ export const kubeApiserver = defineAction({
   needs: ['api', 'host'],
   ...afterChange,
   timeoutMs: 30 * 60_000,
+  appliesTo: ({ after, etcd }) =>
+    after.kubeApiserver.length > 0 ||
+    Object.values(etcd).some(({ service }) => podManifestOf(service) !== undefined),
   preconditions: [oneCluster(({ after }) => after.kubeApiserver.length > 0)],
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)

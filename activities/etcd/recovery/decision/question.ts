@@ -337,5 +337,8 @@ function notesOf(decision: Restoring<Revised>): FoundConsequence[] {
         : 'Restart all clients that watch the cluster afterwards.',
     'returning-hosts': progress.plan.moves.length > 0 && returningNote(survey),
   }
-  return Object.entries(notes).flatMap(([code, text]) => consequence('note', code, text ?? ''))
+  const restart = survey.controlPlane.planes.length > 0 ? '' : 'Restart watching clients afterwards.'
+  return Object.entries(notes).flatMap(([code, text]) =>
+    consequence('note', code, text ?? '', code === 'stale-clients' ? restart : ''),
+  )
 }
