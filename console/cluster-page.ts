@@ -115,7 +115,7 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
     !accessOf(cluster).lacks?.process &&
       section('spares', 'Spares', live('spares', spareTable(check, cluster.spares))),
     section('schedules', 'Schedules', live('schedules', schedules)),
-    section('recent', 'Recent runs', live('recent', await recentTable(visit, recent, open))),
+    section('recent', 'Recent runs', live('recent', await recentTable(visit, name, recent, open))),
     isChecking && reloading,
   ]
   const actions = html`<form class="actions" method="post" action="${path}">

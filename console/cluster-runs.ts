@@ -2,7 +2,12 @@ import { tableOf } from '../audit/report/document.ts'
 import { type Content, html } from '../audit/report/markup.ts'
 import { lasted, moment } from '../audit/report/times.ts'
 import { badge, outcomeLabel } from '../audit/report/words.ts'
-import type { RunKind } from '../audit/record/store.ts'
+import { runDurationMs } from '../audit/record/duration.ts'
+import type { RunKind, RunRow } from '../audit/record/store.ts'
+import { listVerifiedRuns } from '../audit/report/listed.ts'
+import { verdictHtml } from '../audit/site/verdict.ts'
+import { withAuditor } from '../audit/verify/auditor.ts'
+import { isTampered } from '../audit/verify/integrity.ts'
 import { runPath } from '../audit/site/frame.ts'
 import { listSchedules } from '../client/schedule.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
@@ -62,15 +67,29 @@ export const lastRunHtml = ({ may }: Visit, { lastRun }: StoredState): Content =
     ${ageHtml(lastRun.atMs)}
   </p>`
 
+function durationCell(run: RunRow): string {
+  const ms = runDurationMs(run)
+  return ms === undefined ? '–' : lasted(ms)
+}
+
 export async function recentTable(
-  { store, may }: Visit,
+  { store, may, verify }: Visit,
+  cluster: string,
   kinds: readonly RunKind[],
   open: readonly RunSummary[],
 ): Promise<Content> {
   const among = kinds.filter((kind) => !isInspection(kind.runbook) && may('look', chatTargetOf(kind)))
-  const runs = (await store.runs({ among, limit: 50 })).runs.filter(
-    ({ ended }) => ended?.outcome !== 'planned',
+  const maySee = (kind: RunKind) => may('look', chatTargetOf(kind))
+  const listed = await withAuditor({ ...store, maySee }, verify, (auditor) =>
+    listVerifiedRuns(auditor, { cluster, among, limit: 50 }, { readsRecoveries: false }),
   )
+  const runs = listed.runs.filter(
+    ({ ended, integrity }) => ended?.outcome !== 'planned' && !isTampered(integrity),
+  )
+  return [verdictHtml(listed), runsTable(runs, open)]
+}
+
+function runsTable(runs: readonly RunRow[], open: readonly RunSummary[]): Content {
   if (runs.length === 0) return html`<p class="muted">No runs found, apart from inspections and plans.</p>`
   return tableOf(
     'Newest first, without inspections and plans',
@@ -86,7 +105,7 @@ export async function recentTable(
       ],
       ['Started by', ({ requester, began }) => identityText(requester ?? began ?? { by: '' })],
       ['Started', ({ beganMs }) => ageHtml(beganMs), 'number'],
-      ['Duration', ({ ended }) => (ended ? lasted(ended.endedMs - ended.startedMs) : '–'), 'number'],
+      ['Duration', durationCell, 'number'],
     ],
     'cards',
   )

@@ -1,6 +1,6 @@
 import { isRecord } from '../dsl/util/json.ts'
 
-/** The opening of a diagnosis. The `overview` output of `etcd.survey` describes the fields. */
+/** The opening of a diagnosis. A survey's `overview` output describes the fields. */
 export interface Overview {
   readonly problem: string
   readonly data: string

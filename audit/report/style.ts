@@ -89,7 +89,7 @@ caption{text-align:left;color:var(--muted);padding:0 0 .4rem;font-size:.92em}
 th,td{text-align:left;vertical-align:baseline;padding:.5rem .6rem;border-bottom:1px solid var(--line);overflow-wrap:break-word}
 th{font-weight:600}thead th{color:var(--muted);background:var(--shade);font-size:.9em;white-space:nowrap}
 tbody tr:last-child>*{border-bottom:0}
-.n{text-align:right}td.w,td.n,time{white-space:nowrap}td.name{min-width:6.5rem}
+.n{text-align:right}td.w,td.n,time{white-space:nowrap}td.name{min-width:6.5rem}table.wide tbody th{min-width:15rem}
 td ul{list-style:none;margin:0;padding:0}td details{max-width:22rem}td .actions{margin:.3rem 0 0}td .actions button{min-height:2rem}
 meter{display:block;width:100%;max-width:9rem;height:.7rem}
 

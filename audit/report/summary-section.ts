@@ -43,7 +43,7 @@ export function summaryBlocks(report: Report): Blocks {
   const headline = report.recovery && [ownText(recoveryHeadline(report.recovery)), approvedBy(report)]
   return [
     paragraph(
-      phrase`Audit log: ${label(verificationLabel(verification))}. Outcome: ${label(outcomeLabel(outcome))}`,
+      phrase`Audit log: ${label(verificationLabel(verification))} · Outcome: ${label(outcomeLabel(outcome))}`,
     ),
     ...doubtBlocks(report),
     report.incomplete && box('warn', paragraph([ownText(incompleteText(report.incomplete)), consequence])),

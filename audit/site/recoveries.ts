@@ -49,7 +49,7 @@ export async function recoveriesPage({ auditor }: RunPages, query: Query): Promi
         <a href="${query.with('/recoveries', { format: 'csv' })}">CSV</a> or
         <a href="${query.with('/recoveries', { format: 'json' })}">JSON</a>.
       </p>`,
-    recoveries.length > 0 && tableOf('Recoveries, newest first', recoveries, columns, 'cards'),
+    recoveries.length > 0 && tableOf('Recoveries, newest first', recoveries, columns, 'cards wide'),
     html`<p class="note">
       Each figure is the best estimate. If lost writes could not be counted, the figure is the time span in
       which they were made. The reports and the downloads have the bounds and the evidence.

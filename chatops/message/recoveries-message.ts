@@ -1,15 +1,5 @@
 import { momentText } from '../../dsl/util/duration.ts'
-import {
-  code,
-  item,
-  type Line,
-  linesOf,
-  strong,
-  text,
-  title,
-  toned,
-  withCode,
-} from '../../views/run/lines.ts'
+import { code, item, type Line, linesOf, strong, text, title, withCode } from '../../views/run/lines.ts'
 import { botCommand, type Message } from './message.ts'
 import { reportSpan } from './run-message.ts'
 

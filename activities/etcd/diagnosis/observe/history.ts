@@ -188,7 +188,10 @@ async function whileServing(
   const keys = latestKeys(log?.entries.filter(({ index }) => index >= partsAt) ?? [])
   const where = { host: serving.name, path: own?.path ?? serving.layout.dataDir }
   // An old image of the cluster can have its whole log too, but shares its ID and its first writes with the lost data.
-  const isApart = partsAt > 0 || copies.every((one) => !one.lost || one.clusterId !== served.clusterId)
+  // A restore has given that data a new ID, so the IDs of its earlier timelines count too.
+  const sharesId = ({ clusterId }: PlacedCopy) =>
+    [{ clusterId }, ...lineageIn(found, clusterId).eras].some((one) => one.clusterId === served.clusterId)
+  const isApart = partsAt > 0 || copies.every((one) => !one.lost || !sharesId(one))
   const startedEmpty =
     log && copies.some((one) => one.lost) && isApart && hasAllRevisions(log, served.revision, partsAt)
   return {

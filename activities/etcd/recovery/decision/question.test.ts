@@ -77,6 +77,7 @@ test('the question says what is wrong, what will be done, what is lost, and then
     'You confirm that h2 stays off.',
     'Restored locks and leases will expire.',
     'No rollback, but the old data is kept.',
+    'Restart watching clients afterwards.',
   ])
   expect(question.evidence).toMatch(/^h1 \(etcd-1\): etcd stopped\.\n.*\nChosen: snapshot\./)
 })
@@ -278,7 +279,7 @@ describe('the result', () => {
       { plan: { endpointsBefore: ['a'], endpoints: ['b'] } },
       [/Point the clients at `b/, /Restart every/],
     ],
-    ['replaced data', {}, { saved: ['h1:/wrong'] }, [/Restart every/, /replaced data: h1:\/wrong/]],
+    ['replaced data', {}, { saved: ['h1:/wrong'] }, [/Restart every/, /replaced data: `h1:\/wrong/]],
     ['a control plane', { controlPlane: planes }, {}, []],
     [
       'a host of it that is away',
@@ -294,7 +295,9 @@ describe('the result', () => {
     ],
   ])('ends with what is left to do after %s', (_what, survey, found, todo) => {
     expect(asked(survey, {}, { restored, ...found }).result.todo).toEqual(
-      [...todo, /etcd-clean-up/].map((line) => expect.stringMatching(line)),
+      [/newer writes in the members' old data/, ...todo, /etcd-clean-up/].map((line) =>
+        expect.stringMatching(line),
+      ),
     )
   })
 
