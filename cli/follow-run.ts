@@ -66,7 +66,7 @@ async function requireAccepted(
 export async function watchToEnd(
   connection: TemporalConnection,
   id: string,
-  { terminal, flags, environment, local }: Invocation,
+  { terminal, flags, environment, local, sinceMs }: Invocation & { readonly sinceMs?: number },
   untilScheduled = false,
 ): Promise<ExitCode> {
   const json = flags.on('json')
@@ -79,6 +79,7 @@ export async function watchToEnd(
       terminal,
       json,
       verbose: flags.on('verbose'),
+      sinceMs,
       output: followOutput({ environment }),
       untilScheduled,
       untilWaiting: json || !terminal.live,

@@ -72,6 +72,9 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
     runbook &&
     may('plan', { runbook, clusters: [name] }) &&
     html`<a href="${formPath(runbook, { cluster: name })}">${text}</a>`
+  // A remedy that is already running is linked above, and is not offered a second time.
+  const mayAlso: Visit['may'] = (ability, target) =>
+    may(ability, target) && !open.some((run) => run.runbook === target.runbook && !isBeforeStart(run))
   const content = [
     live(
       'state',
@@ -90,7 +93,8 @@ export async function clusterPage(visit: Visit, name: string): Promise<Page> {
     ),
     live(
       'inspection',
-      check && inspectionHtml({ may, programs, cluster: name }, check, check === currentCheck(state)),
+      check &&
+        inspectionHtml({ may: mayAlso, programs, cluster: name }, check, check === currentCheck(state)),
     ),
     live(
       'readiness',

@@ -5,7 +5,7 @@ import type { Page } from '../audit/site/response.ts'
 import type { ListedProgram } from '../dsl/program/listing.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { withCluster } from '../views/run/run.ts'
-import { type RunbookGroup, runbookGroups } from '../views/runbook-groups.ts'
+import { listingOf, type RunbookGroup, runbookGroups } from '../views/runbook-groups.ts'
 import { clusterField, withClusterField } from './form-page.ts'
 import { hidden } from './markup.ts'
 import type { Visit } from './visit.ts'
@@ -67,17 +67,25 @@ function foldedGroups(groups: readonly Group[], card: (group: Group) => Content)
   ]
 }
 
-/** Every word must occur. Runbooks that have one only in their description come last. */
+/** Every word must occur, unless no runbook has them all. Minor runbooks that have one only in their description come last. */
 function matchesOf(groups: readonly Group[], search: string) {
   const words = search.toLowerCase().split(/\s+/)
   const hasWords = (...texts: readonly (string | undefined)[]) =>
     words.every((word) => texts.some((text) => text?.toLowerCase().includes(word)))
   const all = groups.flatMap(({ runbooks }) => runbooks)
-  const best = all.filter(({ name, title, situation }) => hasWords(name, title, situation))
+  const best = all.filter((one) =>
+    hasWords(one.name, one.title, one.situation, listingOf(one) === 'first' ? one.description : ''),
+  )
   const more = all.filter(
     (one) => !best.includes(one) && hasWords(one.name, one.title, one.situation, one.description),
   )
+  const partial = all.filter(
+    ({ name, title, situation = '' }) =>
+      best.length + more.length === 0 &&
+      words.some((word) => word.length > 3 && `${name} ${title} ${situation}`.toLowerCase().includes(word)),
+  )
   const found = [
+    { title: `Runbooks with a part of “${search}”`, runbooks: partial },
     { title: `Runbooks for “${search}”`, runbooks: best },
     { title: `Descriptions that mention “${search}”`, runbooks: more },
   ].filter(({ runbooks }) => runbooks.length > 0)

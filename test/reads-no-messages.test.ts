@@ -36,7 +36,6 @@ const readsOwn: Readonly<Record<string, string>> = {
     'reads the alarms and member names that a runbook test gives',
   'activities/etcd/diagnosis/discover/remarks.ts': 'shortens a message beside its host, and decides nothing',
   'audit/report/sections.ts': 'only omits a difference that the stored question has in the same words',
-  'chatops/message/run-message.ts': 'translates a command line for the chat',
   'dsl/program/named-command.ts': 'reads command lines, also from YAML messages, and only adds a caveat',
   'worker/alerts/silences.ts': 'Alertmanager keeps only the comment of a silence, so its form is frozen',
 }

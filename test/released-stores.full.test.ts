@@ -114,7 +114,7 @@ test.each([
   expect(answer?.lost[0]).toMatch(/^an unknown number of writes/)
   const [ticket] = markdownReport(report as never, 0).split('\n---\n')
   expect(ticket).toMatch(
-    /the disks are gone.*data missing.*Write outage\*\*: at least .*new cluster ID.*grace.*approve/s,
+    /the disks are gone.*grace.*approve.*data missing.*Write outage\*\*: at least .*new cluster ID/s,
   )
   // Only the recoveries from a survivor had a probe. Their approval alone took five seconds.
   expect(answer?.availability?.writes.longestGapMs ?? Infinity).toBeGreaterThan(5000)

@@ -70,7 +70,8 @@ export async function cancel(caller: Caller, named: string | undefined): Promise
       `The only active run is ${run.id}, started by ${run.by ?? 'someone else'}. To cancel it, say \`@quorate cancel ${run.id}\`. Nothing was changed.`,
     )
   const identity = `${operator} (${account})`
-  await cancelRun(withIdentity(caller.connection, identity), run.id, operator)
+  const { hadEnded } = await cancelRun(withIdentity(caller.connection, identity), run.id, operator)
+  if (hadEnded) throw new Rejected(`${run.id} had already ended.`)
   caller.log(`${identity} cancelled ${run.id}`)
   caller.follower.attend(run.id)
   await acknowledge(caller, `${run.id} will stop before its next step. Completed steps will not be undone.`)

@@ -23,8 +23,8 @@ const run = { id: 'r', runbook: 'r', open: true, phase: 'running', startedMs: 0,
 test('an old state of the members is shown with its time', () => {
   const standing = (atMs: number) =>
     plainText(runMessage({ ...run, sight: { atMs, members: [member('etcd-1'), member('etcd-2')] } }))
-  expect(standing(Date.now())).toContain('Members: 0 of 2 healthy, no leader (not etcd-1, etcd-2)\n')
-  expect(standing(1_000)).toContain('(not etcd-1, etcd-2), as of 00:00:01 UTC')
+  expect(standing(Date.now())).toContain('Members: 0 of 2 healthy, no leader (not healthy: etcd-1, etcd-2)\n')
+  expect(standing(1_000)).toContain('(not healthy: etcd-1, etcd-2), as of 00:00:01 UTC')
 })
 
 test('an inspection that found problems has no tick, and its advice is in the words of the chat', () => {

@@ -1,3 +1,4 @@
+import type { DownMember } from '../../dsl/inventory/down-members.ts'
 import { NoSuchRun } from '../../client/errors.ts'
 import { defined } from '../../dsl/util/json.ts'
 import type { UpdateName } from '../../workflows/contract/ports.ts'
@@ -6,6 +7,7 @@ import { type Command, type FlagSpecs, type Invocation, UsageError, exitCodes } 
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
 import { runHelp, watchToEnd } from '../follow-run.ts'
+import { plainLine } from '../view/terminal.ts'
 import { shortId } from '../view/short-id.ts'
 import { invalidValue } from '../flag-values.ts'
 
@@ -63,14 +65,23 @@ export const cancel: Command = {
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
     withConnection(invocation, async (connection, stack) => {
-      const { findRun } = await import('../../client/run.ts')
+      const { findRun, summarizeRun } = await import('../../client/run.ts')
       const { cancelRun } = await import('../../client/decide.ts')
       const id = await findRun(connection, invocation.positionals[0])
       const { hadEnded } = await cancelRun(connection, id, currentUser(invocation.environment))
+      const { down = [] } = (await summarizeRun(connection, id)) ?? {}
       const message = hadEnded ? 'The run had already ended.' : 'The run will stop before its next step.'
-      invocation.print({ id, message }, `${message} quorate watch ${shortId(id)}`)
+      const said = `${await leftDownWarning(down, hadEnded)}${message} quorate watch ${shortId(id)}`
+      invocation.print({ id, message, ...(down.length > 0 && { down }) }, said)
       return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
     }),
+}
+
+/** Returns a line on the members that a run leaves down by stopping now, or "". */
+async function leftDownWarning(down: readonly DownMember[] | undefined, hasEnded: boolean): Promise<string> {
+  if (!down?.length) return ''
+  const { downText, inspectionAdvice } = await import('../../views/run/headline.ts')
+  return `${plainLine(`${downText(down, hasEnded)} Nothing is undone. ${inspectionAdvice(down)}`)}\n`
 }
 
 function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command {
@@ -110,6 +121,7 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
                 ask: waiting?.needsAsk || repetition ? undefined : current,
               }
         const argument = { ...defined(seen), ...given }
+        const sinceMs = Date.now()
         const accepted = await (held === undefined
           ? decide(connection, id, name, argument)
           : confirmDecision(connection, id, status, { number: held, by: argument.by, door: 'cli' }))
@@ -117,8 +129,11 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
           const { reviewReload } = await import('../review-reload.ts')
           const code = await reviewReload(connection, id, accepted, { ...invocation, argument })
           if (code !== exitCodes.done) return code
-        } else print({ id, ...accepted }, accepted.message)
-        return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
+        } else {
+          const warning = name === 'abort' ? await leftDownWarning(status?.down, Boolean(accepted.first)) : ''
+          print({ id, ...accepted }, `${warning}${accepted.message}`)
+        }
+        return stack?.owns ? watchToEnd(connection, id, { ...invocation, sinceMs }) : exitCodes.done
       }),
   }
 }

@@ -55,9 +55,13 @@ export const runbooks: Command = {
 function listText(all: readonly RunbookGroup<ListedProgram>[], isWhole: boolean, columns: number): string {
   const groups = all.filter(({ listed }) => isWhole || listed === 'first')
   const rows = groups.flatMap((group) =>
-    group.runbooks.map(({ name, effect, title }) => [name, effect, title]),
+    group.runbooks.map(({ name, effect, title }) => [name, ...(isWhole ? [effect] : []), title]),
   )
-  const [head, ...lines] = table(['RUNBOOK', 'EFFECT', 'DESCRIPTION'], rows, columns - 2).split('\n')
+  const [head, ...lines] = table(
+    ['RUNBOOK', ...(isWhole ? ['EFFECT'] : []), 'DESCRIPTION'],
+    rows,
+    columns - 2,
+  ).split('\n')
   const below = (count: number) => lines.splice(0, count).map((line) => `  ${line}`)
   const hidden = all.flatMap((group) => group.runbooks).length - rows.length
   return [

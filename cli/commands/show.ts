@@ -14,7 +14,7 @@ export const show: Command = {
   flags: verboseFlag,
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
-    withConnection(invocation, async (connection) => {
+    withConnection(invocation, async (connection, stack) => {
       const { positionals, flags, terminal } = invocation
       const { describeRun, findRun } = await import('../../client/run.ts')
       const { readEvidence } = await import('../../client/query.ts')
@@ -35,7 +35,9 @@ export const show: Command = {
       }
       const decisions = evidence === undefined ? [] : decisionLines(evidence, options)
       const { renderView } = await import('../view/view.ts')
-      terminal.out([...renderView(run, options), ...decisions].join('\n'))
+      // The servers that this command has started stop with it.
+      const { link: _link, consoleLink: _consoleLink, ...unlinked } = run
+      terminal.out([...renderView(stack?.owns ? unlinked : run, options), ...decisions].join('\n'))
     }),
 }
 

@@ -13,6 +13,8 @@ export interface FollowOptions {
   readonly json?: boolean
   /** Shows every step and every output. */
   readonly verbose?: boolean
+  /** Leaves earlier steps out of a log. */
+  readonly sinceMs?: number | undefined
   /** Shows nothing. */
   readonly silent?: boolean
   /** Handlers for keypresses in a terminal. If omitted, keys have no effect. */
@@ -62,9 +64,11 @@ export function waitsForPerson({ open, status }: RunSnapshot): boolean {
   return open && (status?.view.phase === 'waiting' || status?.view.phase === 'paused')
 }
 
-function rendererFor({ terminal, json, controls, output, verbose }: FollowOptions): RunRenderer {
+function rendererFor({ terminal, json, controls, output, verbose, sinceMs }: FollowOptions): RunRenderer {
   if (json === true) return jsonRenderer(terminal)
-  return terminal.live ? liveRenderer(terminal, controls, output, verbose) : logRenderer(terminal, verbose)
+  return terminal.live
+    ? liveRenderer(terminal, controls, output, verbose)
+    : logRenderer(terminal, verbose, sinceMs)
 }
 
 function jsonRenderer(terminal: Terminal): RunRenderer {
@@ -77,8 +81,8 @@ function jsonRenderer(terminal: Terminal): RunRenderer {
   }
 }
 
-function logRenderer(terminal: Terminal, verbose?: boolean): RunRenderer {
-  const lines = lineWriter()
+function logRenderer(terminal: Terminal, verbose?: boolean, sinceMs?: number): RunRenderer {
+  const lines = lineWriter(sinceMs)
   return {
     see(run, unreachableSinceMs) {
       const columns = Math.max(terminal.size().columns, 100)

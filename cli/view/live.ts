@@ -18,7 +18,8 @@ import { openScreen } from './screen.ts'
 import { fittedStyled, styled, type Terminal } from './terminal.ts'
 import { promptLines } from './view-prompt.ts'
 import { waitingLines } from './view-waiting.ts'
-import { renderView } from './view.ts'
+import { runLayout } from '../../views/run/layout.ts'
+import { headlineView, renderView } from './view.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 /** Shows the state of a run. */
@@ -75,16 +76,25 @@ export function liveRenderer(
     const asked = keys === undefined ? [] : promptLines(prompt, seen, options)
     const view = renderView(seen, { ...options, rows: rows - asked.length }, printed)
     const ask = seen.status?.view.waiting?.ask
-    const room = rows - 1 - asked.length
-    let lines = [...view, ...asked]
-    if (view.length > room && keys !== undefined && ask !== undefined && room >= LEAST_QUESTION_ROWS) {
+    const headline = headlineView(seen, runLayout(seen), options)
+    const pinned = rows - asked.length - headline.length > LEAST_QUESTION_ROWS ? headline : []
+    const room = rows - 1 - asked.length - pinned.length
+    let lines = [...view.slice(pinned.length), ...asked]
+    if (
+      view.length - pinned.length > room &&
+      keys !== undefined &&
+      ask !== undefined &&
+      room >= LEAST_QUESTION_ROWS
+    ) {
       const question = waitingLines(seen, options).slice(1)
       const top = Math.max(0, Math.min(scroll.ask === ask ? scroll.top : 0, question.length - room + 1))
       scroll = { ask, top }
       if (question.length > room) lines = [...windowOf(question, top, room, terminal.colour), ...asked]
     }
-    // If the lines do not fit, drop the first ones, because the question is at the end.
-    const fits = lines.slice(-Math.max(1, rows - 1)).map((line) => fittedStyled(line, columns))
+    // If the lines do not fit, drop the first ones, because the question is at the end. Members that are down stay.
+    const fits = [...pinned, ...lines.slice(-Math.max(1, rows - 1 - pinned.length))].map((line) =>
+      fittedStyled(line, columns),
+    )
     screen.draw(fits, columns)
   }
   const send = async ({ decision, argument }: Extract<PromptEffect, { kind: 'decide' }>): Promise<void> => {

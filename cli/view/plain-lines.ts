@@ -8,12 +8,15 @@ import { lacksWorker, runLayout } from '../../views/run/layout.ts'
 
 /**
  * Returns a function that formats a run as log lines. Each call returns only new lines: the ID once, each change once
- * it has finished, each step that takes long, and each question, pause and result.
+ * it has finished, each step that takes long, and each question, pause and result. Steps that ended before
+ * `sinceMs` are left out.
  */
-export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readonly string[] {
+export function lineWriter(sinceMs = 0): (run: RunSnapshot, options: ViewOptions) => readonly string[] {
   // `-` is the key for states that print no line.
   const shown = new Set<string>(['-'])
   const isNew = (key: string): boolean => !shown.has(key) && shown.add(key).size > 0
+  /** The checks that were shown as running. The outline drops them once they have passed. */
+  const begun = new Map<string, StepView>()
   let above: readonly StepView[] = []
   /** Concurrent steps interleave, so a heading is repeated after lines that belong to another. */
   const headings = (around: readonly StepView[]): readonly StepView[] => {
@@ -33,12 +36,19 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
     const headed = new Set([...around.values()].flat())
     const isHeadingOnly = (step: StepView) =>
       headed.has(step) && (step.role === 'phase' || step.status === 'running')
-    const stepLines = steps
+    const passed = layout.steps.all.flatMap(({ summary: _summary, ...step }) => {
+      const shownAs = step.status === 'done' && !options.verbose && begun.get(step.step)
+      return shownAs ? [{ ...step, summary: shownAs.summary }] : []
+    })
+    const news = [...steps, ...passed]
+      .filter(({ endedMs = Infinity, status }) => endedMs >= sinceMs || status !== 'done')
       // The question follows in full.
       .filter((step) => options.verbose || step.status !== 'asking')
       .filter((step) => !isHeadingOnly(step) && isNew(stateOf(step, options.now)))
       .toSorted(byTime)
-      .flatMap((step) => [...headings(around.get(step) ?? []), step])
+    for (const step of news) if (step.role === 'check') begun.set(step.step, step)
+    const stepLines = news
+      .flatMap((step) => [...headings(around.get(step) ?? above), step])
       .map((step) =>
         step.blockedSinceMs === undefined
           ? stepLine(step, '', options)

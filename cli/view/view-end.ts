@@ -28,7 +28,13 @@ export function endLines(
   const closing = linesOf(
     todoLines(todo),
     terminated && text('To see what it left behind: ', code(`quorate audit report ${id}`)),
-    hasMore && !verbose && toned('muted', 'Details: ', code(`quorate show ${shortId(id)} --verbose`)),
+    hasMore &&
+      !verbose &&
+      toned(
+        'muted',
+        'Details: ',
+        code(`quorate show ${isVerdictOnly(run, options) ? id : shortId(id)} --verbose`),
+      ),
   )
   const lines = [
     ...writeResult(linesOf(causes, lead, verbose && hiddenFacts), options),

@@ -70,7 +70,7 @@ describe('the members', () => {
   test('share a line where there is little room', () => {
     expect(memberLines(run(three), { ...options, brief: true })).toEqual([
       '',
-      'Members: 1 of 3 healthy (not etcd-2, etcd-10)',
+      'Members: 1 of 3 healthy (not healthy: etcd-2, etcd-10)',
     ])
   })
   test.each([20, 30, 40])('stay within %d columns', (columns) => {

@@ -39,7 +39,8 @@ export const headlineView = ({ open }: RunSnapshot, { headline }: RunLayout, opt
 
 /** Formats the members, the question and the result. Each part begins with an empty line. */
 export function belowSteps(run: RunSnapshot, layout: RunLayout, options: ViewOptions): readonly string[] {
-  const brief = options.brief ?? (options.rows !== undefined && options.rows < ROOMY_ROWS)
+  const isCrowded = run.status?.view.waiting !== undefined && (options.rows ?? Infinity) < 2 * ROOMY_ROWS
+  const brief = options.brief ?? (isCrowded || (options.rows ?? Infinity) < ROOMY_ROWS)
   return [
     ...memberLines(run, { ...options, brief }),
     ...availabilityView(run, options),

@@ -47,7 +47,7 @@ export function standingText({ atMs, members }: ClusterStatus, nowMs: number): s
 /** Returns `standingText` plus the names of unhealthy members. */
 export function standingInOneLine(sight: ClusterStatus, nowMs: number): string {
   const ill = sight.members.filter(({ healthy }) => !healthy).map(({ name }) => name)
-  return `${standingText(sight, nowMs)}${ill.length === 0 ? '' : ` (not ${ill.join(', ')})`}`
+  return `${standingText(sight, nowMs)}${ill.length === 0 ? '' : ` (not healthy: ${ill.join(', ')})`}`
 }
 
 /** Member data older than this is stale. The worker checks the members every 1.5 s and reports once a second. */

@@ -11,6 +11,7 @@ steps:
   - id: sealing
     steps:
       - id: encrypted
+        name: encrypt the survivor's snapshot, if backups are encrypted
         uses: survivor.encrypt
         with: { hosts: '${{ inputs.hosts }}' }
       - if: has(steps.encrypted.path)

@@ -51,6 +51,7 @@ steps:
           - if: node.host in inputs.decision.restore.oldHosts && !node.fenced # A spare would start without data at boot.
             uses: service.enable
       - if: inputs.decision.stopsFirst # A reboot before the fence starts etcd again, which locks its data.
+        name: '${{ node.host }}: make sure that etcd has stayed stopped'
         uses: service.stop
 outputs:
   saved: ${{ vars.saved }}

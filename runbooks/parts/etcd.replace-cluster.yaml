@@ -54,7 +54,7 @@ steps:
           settings: { force-new-cluster: '' }
         undo: etcd.config.restore
       - id: restored
-        name: '${{ node.host }}: activate the restored data of ${{ node.member }}'
+        name: '${{ node.host }}: activate the restored data'
         uses: etcd.restore
         with:
           path: ${{ vars.restore.paths[node.host] }}

@@ -164,7 +164,7 @@ export function chatSuite(
     })
 
     test('`status` and `plan` start no run that changes something', async () => {
-      await answerTo(bob, 'status demo', /Inspect a cluster.*done after.*3 of 3/is)
+      await answerTo(bob, 'status demo', /Inspect a cluster.*done after.*demo is healthy: 3 members/is)
       const plan = await answerTo(
         ada,
         'plan ask-only on demo',
@@ -349,7 +349,7 @@ export function chatSuite(
           await ada?.say('details', proposal.thread ?? proposal.id)
           await heardFrom(
             stage,
-            /\*\*@.?room\*\* <b>down<\/b>.*Diagnosis.*2 of 3.*Plan: Start stopped members.*start etcd on/s,
+            /\*\*@.?room\*\* <b>down<\/b>.*Diagnosis.*etcd-3 is down.*h1, h2 serve.*Plan: Start stopped members.*start etcd on/s,
             { after },
           )
           await grace?.choose(proposal.id, 'approve')

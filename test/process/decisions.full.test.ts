@@ -213,7 +213,6 @@ test('a run records all decisions about it, the refused ones too', async () => {
     'bob abort refused',
     'bob resume refused',
     'grace approve accepted',
-    'grace@phone approve refused',
     'ada reject accepted',
     'asked',
     'ada retry accepted',
@@ -281,10 +280,10 @@ test('a program starts a run once, follows it, and answers the question that it 
 })
 
 test('a run fails at once if nobody has the role that a step asks for', async () => {
-  const { id } = await started('eve', 'asks-boss')
-  const failure = await failureOf(runOf(id))
-  expect(failure.type).toBe('InputError')
-  expect(failure.message).toMatch(
+  const inputs = ['--cluster', 'demo', '--input', 'member=etcd-1', '--input', 'host=h1']
+  const { code, err } = await quorate('eve', 'run', 'asks-boss', ...inputs, '--detach')
+  expect(code).toBe(2)
+  expect(err).toMatch(
     /Only the role boss can answer step "consent", but the worker's policy only defines operator and lead.*Nothing was changed/s,
   )
 })

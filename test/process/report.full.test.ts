@@ -139,7 +139,7 @@ test('a recovery from a snapshot, with the same figures in the terminal, the lis
   const flat = (text: string) => text.replace(/[`*:\s]/g, '')
   const [ticket = ''] = (await printed('audit', 'report', id)).split('\n---\n')
   expect(ticket.split('\n').length).toBeLessThan(25)
-  for (const text of [ticket, await printed('show', id)])
+  for (const text of [ticket, await printed('show', id, '--verbose')])
     for (const line of lines) expect(flat(text)).toContain(flat(line))
   expect(await printed('audit', 'list', id)).toContain(recoveryInShort(recovery as never))
 

@@ -55,7 +55,7 @@ export function runLayout(run: ShownRun & Parameters<typeof headlineLines>[0]) {
         ),
     ),
     isPaused: open && status?.paused !== undefined,
-    steps: stepsOf(status?.view.steps ?? [], open),
+    steps: stepsOf(status?.view.steps ?? [], open, open && !status?.view.waiting),
   }
 }
 
@@ -69,8 +69,9 @@ export const lacksWorker = ({ open, status, phase, busy }: ShownRun): boolean =>
 const isCurrent = ({ status, folded }: StepView): boolean =>
   folded !== undefined || ['running', 'waiting', 'asking', 'failed'].includes(status)
 
-function stepsOf(steps: readonly StepView[], isOpen: boolean) {
-  const outline = outlineOf(steps).filter(({ status, note }) => isOpen || status !== 'pending' || note)
+function stepsOf(steps: readonly StepView[], isOpen: boolean, looksAhead: boolean) {
+  // A question's details list the changes that follow it.
+  const outline = outlineOf(steps, looksAhead)
   return { ...listOf(shownOfRun(steps), isOpen), outline, short: listOf(outline, isOpen) }
 }
 

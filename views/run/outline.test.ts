@@ -68,3 +68,14 @@ test('merges a change that runs on several hosts at once, but not one after anot
     ['h4: stop', 'failed', 9],
   ])
 })
+
+test('shows a coming change only if it is certain, and none after a question', () => {
+  const coming = { status: 'pending', depth: 0 } as const
+  const steps = [
+    { ...coming, step: 'a', summary: 'with Kubernetes', role: 'group', isConditional: true },
+    { ...coming, step: 'b', summary: 'restart the kubelet', depth: 1 },
+    { ...coming, step: 'c', summary: 'start etcd' },
+  ] as const
+  expect(outlineOf(steps).map(({ summary }) => summary)).toEqual(['start etcd'])
+  expect(outlineOf(steps, false)).toEqual([])
+})

@@ -29,15 +29,18 @@ const names = (text: string, label: string): boolean =>
 
 /**
  * Returns the headings at depth 0, each followed by its changes and questions. Checks appear only while they run or if
- * they went wrong. A step in a loop is labelled with its item, unless it names that already. A step without a role,
+ * they went wrong, and a conditional step only once it starts. A step in a loop is labelled with its item, unless it names that already. A step without a role,
  * such as a fleet's cluster or a step of an earlier release, counts as a change.
  */
-export function outlineOf(steps: readonly StepView[]): readonly StepView[] {
+export function outlineOf(steps: readonly StepView[], looksAhead = true): readonly StepView[] {
   const lines: StepView[] = []
   function visit({ step, inner }: Branch, items: readonly string[], heading?: StepView): readonly Row[] {
     const { role, status, summary } = step
-    if (status === 'notNeeded') return []
-    const label = items.filter((item) => !names(summary, item))
+    if (status === 'notNeeded' || (status === 'pending' && step.isConditional && !step.note)) return []
+    // An item without a name is labelled with its position, which adds nothing to a step that has a subject.
+    const label = items.filter(
+      (item) => !names(summary, item) && !(/^\d+$/.test(item) && summary.includes(': ')),
+    )
     const own = label.length === 0 ? step : { ...step, summary: `${label.join(', ')}: ${summary}` }
     // Inside a loop, headings would repeat for every item.
     const isHeading = role === 'phase' || (role === 'group' && items.length === 0)
@@ -52,7 +55,9 @@ export function outlineOf(steps: readonly StepView[]): readonly StepView[] {
     return isCause || isAtWork ? [{ step: own, heading }, ...below] : below
   }
   let above: StepView | undefined
-  const rows = treeOf(steps).flatMap((branch) => visit(branch, []))
+  const rows = treeOf(steps)
+    .flatMap((branch) => visit(branch, []))
+    .filter(({ step }) => looksAhead || step.status !== 'pending' || step.note)
   // A long loop shows different items at each moment, so its lines would be merged differently each time.
   for (const { step, heading } of steps.some(({ folded }) => folded) ? rows : merged(rows)) {
     if (heading && heading !== above) lines.push({ ...heading, role: 'phase', depth: 0 })
@@ -69,7 +74,7 @@ interface Row {
 
 /** Merges the same change on several subjects into one line, such as `h1, h2: stop etcd`, if they overlap in time. */
 function merged(rows: readonly Row[]): readonly Row[] {
-  const groups: { row: Row; subjects: string[]; title: string }[] = []
+  const groups: { row: Row; subjects: Set<string>; title: string }[] = []
   const latest = new Map<string, (typeof groups)[number]>()
   for (const row of rows) {
     const { role, status, summary, note, startedMs, endedMs = Infinity } = row.step
@@ -78,21 +83,27 @@ function merged(rows: readonly Row[]): readonly Row[] {
     const key = `${row.heading?.step} ${title}`
     const group = isPlain ? latest.get(key) : undefined
     const { startedMs: fromMs = Infinity, endedMs: untilMs = Infinity } = group?.row.step ?? {}
-    if (group && startedMs !== undefined && startedMs < untilMs && fromMs < endedMs) {
+    if (
+      group &&
+      !group.subjects.has(subject) &&
+      startedMs !== undefined &&
+      startedMs < untilMs &&
+      fromMs < endedMs
+    ) {
       const { endedMs: _ended, ...first } = group.row.step
       const end = Math.max(untilMs, endedMs)
       const times = { startedMs: Math.min(fromMs, startedMs), ...(end < Infinity && { endedMs: end }) }
       group.row = { ...group.row, step: { ...first, ...times, status: end < Infinity ? 'done' : 'running' } }
-      group.subjects.push(subject)
+      group.subjects.add(subject)
     } else {
-      const own = { row, subjects: [subject], title }
+      const own = { row, subjects: new Set([subject]), title }
       groups.push(own)
       if (isPlain) latest.set(key, own)
     }
   }
   return groups.map(({ row, subjects, title }) =>
-    subjects.length === 1
+    subjects.size === 1
       ? row
-      : { ...row, step: { ...row.step, summary: `${listed(subjects, 5)}: ${title}` } },
+      : { ...row, step: { ...row.step, summary: `${listed([...subjects], 5)}: ${title}` } },
   )
 }

@@ -206,7 +206,7 @@ function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]):
 }
 
 function choiceOf(
-  { approval, anew, takesBack, rollbackSteps, failure }: Waiting,
+  { approval, anew, takesBack, rollbackSteps, rejectionRollsBack, failure }: Waiting,
   kind: DecisionKind,
 ): ChoiceView {
   const isMemberDown = !approval && failure.code === memberStopped
@@ -233,6 +233,7 @@ function choiceOf(
       retry: ['Retry', 'check again'],
       skip: ['Skip the check', 'run the remaining changes with a member down; this can cost quorum'],
     }),
+    ...(rejectionRollsBack && { reject: ['Reject', 'decline; the run undoes its changes and stops'] }),
     ...(approval?.window && { reject: ['Stop waiting', 'stop waiting; the step fails'] }),
     ...(failure.code === hookFailed && {
       retry: ['Retry', 'resume the hook'],

@@ -387,6 +387,8 @@ export interface Waiting {
   readonly takesBack: readonly string[]
   /** The changes that a rollback will make, in order. */
   readonly rollbackSteps?: readonly string[]
+  /** Set if rejecting the question starts that rollback. */
+  readonly rejectionRollsBack?: true
   /** Summary of the called runbook that a retry restarts, if retrying only the step would not help. */
   readonly anew?: string
   /** What has happened since the run last asked, such as a rollback that was withdrawn. */
@@ -515,6 +517,8 @@ export interface StepView {
   readonly unnamed?: true
   /** Absent for a change or a question. `group` has a name, `flow` has none, and `item` is one turn of a loop. */
   readonly role?: 'phase' | 'group' | 'flow' | 'item' | 'check'
+  /** Set if a condition or a list decides whether the step does anything. */
+  readonly isConditional?: true
   readonly startedMs?: number
   readonly endedMs?: number
   /** How many loop iterations with this status the line represents. Only used in runs of more than 1,000 lines. */

@@ -451,8 +451,15 @@ export class Forward implements Direction {
         : []
     const shown =
       consentTo(approval) === 'approve' && !approval.overrides ? withHooksNamed(approval, program) : approval
+    const question = this.#question(failed, kinds, withheld)
+    const refusal = { ...failed.failure, code: 'rejected' satisfies RefusalCode }
+    const rollsBack =
+      isQuestion(failed.step) &&
+      failed.context.rescuer === undefined &&
+      onFailureOf({ ...failed, failure: refusal }, false) === 'rollback'
     return {
-      ...this.#question(failed, kinds, withheld),
+      ...question,
+      ...(rollsBack && question.takesBack.length > 0 && { rejectionRollsBack: true }),
       approval: shown,
       ...(upcoming.length > 0 && { upcoming }),
     }

@@ -161,6 +161,7 @@ export class Outline {
       const summary = summaryOf(step, this.#actions, context.scope.values())
       const node = this.#node(context.path, summary, depth, place, roleOf(step, this.#actions))
       node.source = { step, context }
+      if (step.if !== undefined || step.kind === 'forEach') node.view = { ...node.view, isConditional: true }
       if (step.name === undefined && (['parallel', 'set'].includes(step.kind) || isPlainGroup(step)))
         node.view = { ...node.view, unnamed: true }
       const body = step.kind === 'call' ? foreseenCallee(step, context) : context

@@ -42,7 +42,7 @@ export function extentsIn({ consequences, harm, message }: Approval): readonly E
     if (words.startsWith('none')) return { kind: 'none', words }
     if (words.startsWith('Writes that exist only in this data')) return ofSource(words)
     const [, time] = /^(?:any|possibly) writes after (.*) UTC/.exec(words) ?? []
-    const ofLog = words.includes('the end of its log') ? [ofSource(words)] : []
+    const ofLog = words.includes('the last log entries on') ? [ofSource(words)] : []
     if (time) return [{ kind: 'after', words, ms: Date.parse(`${time}Z`) }, ...ofLog]
     const isOpen = /^(unknown|at least revisions|all writes|whatever an unfinished)/.test(words)
     return { kind: isOpen ? 'any' : 'unreadable', words }

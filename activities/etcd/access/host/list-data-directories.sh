@@ -43,7 +43,11 @@ opened() {
 is_visible() {
   hidden=$1
   while [ -n "$hidden" ] && [ ! -e "$hidden" ]; do
-    for listed in "$hidden"*; do [ "$listed" != "$hidden" ] || return 1; done
+    for listed in "$hidden"*; do
+      [ "$listed" = "$hidden" ] || continue
+      # A parallel step may have renamed a directory to this name since the test above.
+      if [ -e "$hidden" ]; then continue 2; else return 1; fi
+    done
     hidden=${hidden%/*}
   done
   if [ -d "$hidden" ]; then

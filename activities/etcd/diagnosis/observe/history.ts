@@ -187,11 +187,16 @@ async function whileServing(
   const partsAt = suspects.find((one) => one.log?.mayHaveWrites)?.log?.partsAt ?? 0
   const keys = latestKeys(log?.entries.filter(({ index }) => index >= partsAt) ?? [])
   const where = { host: serving.name, path: own?.path ?? serving.layout.dataDir }
-  // An old image of the cluster can have its whole log too, but shares its ID and its first writes with the lost data.
-  // A restore has given that data a new ID, so the IDs of its earlier timelines count too.
-  const sharesId = ({ clusterId }: PlacedCopy) =>
-    [{ clusterId }, ...lineageIn(found, clusterId).eras].some((one) => one.clusterId === served.clusterId)
-  const isApart = partsAt > 0 || copies.every((one) => !one.lost || !sharesId(one))
+  // The original cluster, or an old image of it, can have its whole log too. Lost data with another ID may then be a
+  // restore of it, which a timeline, a backup of the served ID or a lower revision suggests.
+  const wasBackedUp = found.backups.some(({ manifest }) => manifest.clusterId === served.clusterId)
+  const isUnrelated = ({ clusterId, revision, writes }: PlacedCopy): boolean =>
+    clusterId === served.clusterId
+      ? partsAt > 0
+      : !wasBackedUp &&
+        Math.max(revision, writes) > served.revision &&
+        lineageIn(found, clusterId).eras.every((era) => era.clusterId !== served.clusterId)
+  const isApart = copies.every((one) => !one.lost || isUnrelated(one))
   const startedEmpty =
     log && copies.some((one) => one.lost) && isApart && hasAllRevisions(log, served.revision, partsAt)
   return {

@@ -1,4 +1,5 @@
 import type { BackupVerdict } from '../../../../views/backup-verdict.ts'
+import { splitSentence } from '../../../../views/overview.ts'
 import { sentences } from '../../../engine/action/finding.ts'
 import { lostCopies, movedAside, type PlacedCopy } from '../../backup/history/copy.ts'
 import { hasOwnWrites } from '../../backup/history/place.ts'
@@ -9,7 +10,8 @@ import { hostsOfOldQuorum } from '../rules/hosts.ts'
 import { clusterOfMembers } from '../rules/recovery.ts'
 import { classifyHost, clusterOn, isUnmounted, obstacleOf } from '../rules/standing.ts'
 
-export type BackupReach = Pick<BackupVerdict, 'answer' | 'restorable'>
+export type BackupReach = Pick<BackupVerdict, 'answer' | 'restorable'> &
+  Partial<Pick<BackupVerdict, 'problems'>>
 
 /** Says where a cluster's data is, and where that is unknown. `hasLostWrites` if the served data is not the right one. */
 export function dataLocation(seen: Observation, backups: BackupReach, hasLostWrites: boolean): string {
@@ -127,7 +129,7 @@ function stateOf(host: ObservedHost, { hosts }: Observation): DataState {
   return host.status || host.data === 'there' ? 'there' : 'unknown'
 }
 
-function ofOutage(seen: Observation, { answer, restorable }: BackupReach): string {
+function ofOutage(seen: Observation, { answer, restorable, problems }: BackupReach): string {
   const members = seen.hosts.filter(({ member }) => member !== '')
   const on = (state: DataState) => members.filter((host) => stateOf(host, seen) === state)
   const say = (state: DataState, words: (hosts: readonly string[]) => string) =>
@@ -137,7 +139,7 @@ function ofOutage(seen: Observation, { answer, restorable }: BackupReach): strin
   // The log of a stopped member can be ahead of its database.
   const reach = highest > 0 ? `, up to at least revision ${highest}` : ''
   const backup = restorable
-    ? `The backups reach revision ${restorable.revision}${answer === 'yes' ? '' : ', but are in doubt'}.`
+    ? `The backups reach revision ${restorable.revision}${answer === 'yes' ? '' : ', but are in doubt'}.${answer === 'yes' || !problems?.[0] ? '' : ` ${splitSentence(problems[0].message)[0]}`}`
     : answer === 'no'
       ? 'No usable backup was found.'
       : 'The state of the backups is unknown.'

@@ -266,7 +266,8 @@ function briefLoss(decision: Restoring<Revised>): string {
   if (source.evidence === 'verified' && own < known) return `at least revisions ${own + 1} to ${known}`
   // A new commit index alone is not flushed, so after a crash the entries that etcd discards can be older.
   const isCut = source.kind === 'survivor' && Boolean(entryCounts(source, survey)?.dropped)
-  if (until) return `possibly writes after ${until} UTC${isCut ? ', and the end of its log' : ''}`
+  if (until)
+    return `possibly writes after ${until} UTC${isCut ? `, and the last log entries on ${source.host}` : ''}`
   return source.kind === 'database'
     ? 'unknown; any writes that only a log had'
     : 'unknown; any writes that only other members had'
