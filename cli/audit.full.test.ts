@@ -56,7 +56,9 @@ test('runs are listed, the newest first, and by what is asked', async () => {
     'etcd-recover-key-3',
     'etcd-recover-key-2',
     'etcd-recover-key-1',
+    '',
   ])
+  expect(linesOf(out).at(-1)).toBe('  Reason: two disks died')
   expect(out).toMatch(/etcd-recover-key-1 +prod +done +2026-03-01 10:00Z +\d.* anna \(unverified\) +yes/)
   expect(out).toMatch(/etcd-recover-key-3 +prod +open .* not yet/)
   const found = JSON.parse((await audit('list', 'two disks', '--by', 'anna', '--json')).out)
@@ -200,7 +202,7 @@ test('one that somebody changed does not, and the event is named', async () => {
   expect(out).toMatch(/✖ etcd-recover-key-1, event 1: /)
   expect(code).toBe(1)
   const report = await audit('report', 'key-1')
-  expect(report).toMatchObject({ code: 1, out: expect.stringMatching(/\nFAILED: .*1/) })
+  expect(report).toMatchObject({ code: 1, out: expect.stringMatching(/^FAILED: .*1/) })
   for (const words of [
     ['show', 'key-1'],
     ['show', 'key-1', '--json'],

@@ -30,7 +30,12 @@ const inCommand = [
 const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 /** Most commands need these modules of a few lines, and each would become a file of its own. */
-const withMain = ['dsl/util/cached.js', 'dsl/program/action-spec.js', 'dsl/program/program.js']
+const withMain = [
+  'dsl/util/cached.js',
+  'dsl/program/action-spec.js',
+  'dsl/program/program.js',
+  'dsl/program/consequence.js',
+]
 
 const commandParts = {
   name: 'command-parts',
@@ -86,6 +91,9 @@ const built = await Promise.all([
     outdir: 'dist/command',
     splitting: true,
     minifySyntax: true,
+    // Names stay and lines are short, so that a stack trace can still be read.
+    minifyWhitespace: true,
+    lineLimit: 160,
     // This build of yaml has ES modules, so esbuild can drop unused code. The build for Node is CommonJS.
     alias: { yaml: './node_modules/yaml/browser/index.js' },
     external: shared.external.filter((name) => !inCommand.includes(name)),

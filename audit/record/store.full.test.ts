@@ -330,7 +330,7 @@ for (const { kind, newPlace, describe } of stores) {
       await store.append([{ run: 'r6', workflow: 'w6', id: 'refused', at, name: 'run.refused', data }])
       for (const query of [{ person: 'dora' }, { runbook: 'etcd-recovr' }, { text: 'recovr' }])
         expect((await store.runs(query)).runs).toEqual([
-          { run: 'r6', workflow: 'w6', beganMs: 9 * hour, events: 1, sealed: 0 },
+          { run: 'r6', workflow: 'w6', beganMs: 9 * hour, events: 1, sealed: 0, requester: { by: 'dora' } },
         ])
     })
 

@@ -107,7 +107,7 @@ here('on a terminal', () => {
     const person = watch(`watch ${run.workflowId}`)
     await person.on('r retry · b roll back · a abort · q detach', 's\r')
     await person.on('skip is not possible: the runbook does not allow', 'b disk is gone')
-    await person.on('Press Enter to roll back (undo, in this order: do more)', '\r')
+    await person.on('Press Enter to roll back (go back with these steps: undo)', '\r')
     expect(await person.ended).toBe(1)
     expect(drawnLast(person.raw())).toMatch(/Rolled back by ann@desk \(disk is gone\)/)
     expect(person.raw()).toContain('\u001b[?25h')

@@ -56,7 +56,7 @@ async function expectButton({ world, cluster, remedy }: Subject): Promise<void> 
     const token = readFileSync(join(world.environment['QUORATE_STATE'] ?? '', 'console.token'), 'utf8')
     await page.goto(`http://127.0.0.1:${ports[0]}/?token=${token}`)
     await page.getByRole('link', { name: cluster, exact: true }).click()
-    const button = page.locator(`[aria-labelledby="findings"] form[action$="/${remedy}"] button`)
+    const button = page.locator(`[aria-label="Inspection"] > .actions form[action$="/${remedy}"] button`)
     await button.waitFor()
     await shot(page, `console-${cluster}.png`)
     await button.click()
