@@ -23,7 +23,7 @@ export function describe(event: AuditEvent, before: EarlierEvents = {}): string 
   return `${where === '' ? '' : `${where}: `}${oneLine(sentence(event, before), 400)}${again}`
 }
 
-/** What the earlier events of the run have said. */
+/** The facts from the run's earlier events. */
 interface EarlierEvents {
   /** The changes that a scheduled run found at its time. */
   changes?: readonly string[]

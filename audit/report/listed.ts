@@ -20,7 +20,7 @@ export interface ListedRun extends RunRow {
   readonly doubts?: readonly DoubtfulSource[] | undefined
 }
 
-/** What every list must say before its rows. */
+/** The verdict that precedes the rows of every list. */
 export interface ListVerdict {
   /** The runs that were tampered with and may belong in the list. */
   readonly tampered: readonly TamperedRun[]

@@ -15,7 +15,7 @@ import type { DoubtfulSource, Report } from './model.ts'
 import { counted } from './times.ts'
 import { verificationLabel } from './words.ts'
 
-/** What readers are told about tampering, before anything else. */
+/** The messages on tampering, which precede everything else. */
 
 export const verifyAdvice = 'Run `quorate audit verify`.'
 

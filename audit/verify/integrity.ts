@@ -6,7 +6,7 @@ import type { RunListing, Verification } from '../record/store.ts'
  */
 export type Integrity = 'intact' | 'modified' | 'missing' | 'unknown-key' | 'unsealed' | 'unverified'
 
-/** What is still known about a run that was tampered with. Absent fields are unknown. */
+/** The remaining facts about a run that was tampered with. Absent fields are unknown. */
 export interface TamperedRun extends Pick<RunListing, 'runbook' | 'cluster' | 'program'> {
   /** "" if only a gap among the checkpoints shows that a run is missing. */
   readonly run: string
@@ -28,6 +28,6 @@ export function integrityOf(verification: Verification | undefined): Integrity {
 export const isTampered = (integrity: Integrity | undefined): integrity is 'modified' | 'missing' =>
   integrity === 'modified' || integrity === 'missing'
 
-/** Says that a run was tampered with. */
+/** Returns the message for a run that was tampered with. */
 export const tamperedText = (workflow: string, integrity: Integrity): string =>
   `${workflow} ${integrity === 'missing' ? 'is missing from' : 'was modified in'} the audit log.`

@@ -6,7 +6,7 @@ import { checkAnchors, type FindingLists } from './verify-anchors.ts'
 import { createCheckpointReader, type KnownCheckpoint } from './verify-checkpoints.ts'
 import { checkSigners, lostCheckpoints, lostSeal, type VerifyOptions } from './verify.ts'
 
-/** What the chain of checkpoints proves about all runs. */
+/** The facts that the chain of checkpoints proves about all runs. */
 export type Seals = Awaited<ReturnType<typeof readSeals>>
 
 /** Checks the chain of checkpoints, without reading any events. Throws `StoreError`. */

@@ -18,7 +18,7 @@ type LostWrites = {
   readonly managedBy?: string | undefined
 }
 
-/** Says what to consider about lost writes, apart from where they are. */
+/** Returns the advice on lost writes, without their location. */
 export const lossAdvice = ({
   unmounted,
   unseen,

@@ -13,7 +13,7 @@ import { classifyHost, clusterOn, isUnmounted, obstacleOf } from '../rules/stand
 export type BackupReach = Pick<BackupVerdict, 'answer' | 'restorable'> &
   Partial<Pick<BackupVerdict, 'problems'>>
 
-/** Says where a cluster's data is, and where that is unknown. `hasLostWrites` if the served data is not the right one. */
+/** Describes the known and unknown locations of a cluster's data. `hasLostWrites` if the served data is not the right one. */
 export function dataLocation(seen: Observation, backups: BackupReach, hasLostWrites: boolean): string {
   if (seen.etcd.split) return ofSplit(seen)
   if (hasLostWrites) return ofLostWrites(seen)
