@@ -132,6 +132,15 @@ test('200 clusters are on one page, trouble first, with ages and without a reque
   expect(page).not.toMatch(/data-stale|good/)
 })
 
+test("a recovery's own backup is the newest, and a cluster that needs no attention has an empty cell", async () => {
+  await log.add(check(600))
+  await log.add(saw('etcd-recover', 'done', { ...well, 'etcd.backup': { takenAt: iso(200) } }))
+  await log.add({ ...check(600), cluster: 'calm' })
+  const page = markupText(html`${(await clustersPage(visitOf(['demo', 'calm']))).content}`)
+  expect(page).toMatch(/Backed up:"><[^>]*>3 min ago/)
+  expect(page).toContain('data-of="Attention:"></td>')
+})
+
 test('every link on the axis is a restorable time, and each range has one', async () => {
   await log.add(check(5))
   const page = markupText(html`${(await clusterPage(visitOf(['demo']), 'demo')).content}`)

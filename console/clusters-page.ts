@@ -95,7 +95,7 @@ async function readRows(visit: Visit) {
       diagnosis?.healthy === false && verdict ? lineText(verdict) : diagnosis?.findings[0]?.message
     const attention = [
       lastRunHtml(visit, state),
-      messageHtml(withinRows(problem ?? '', 4)),
+      problem && messageHtml(withinRows(problem, 4)),
       runLinks(runs.filter((run) => may('look', chatTargetOf(run)))) ||
         (diagnosis?.cure && remedyButtons({ may, programs, cluster: cluster.name }, [diagnosis.cure])),
     ]
@@ -133,6 +133,9 @@ const healthyCount = (members?: readonly { readonly healthy: boolean }[]): strin
 function backupCell({ cluster, state }: OverviewRow): Content {
   if (systemOf(cluster).runbooks.backup === undefined) return '–'
   const { answer, restorable } = currentVerdict(state, Date.now()) ?? {}
+  // A procedure such as a recovery takes a backup without judging the others again.
+  if (state.backedUpMs > Math.max(state.suspect?.atMs ?? 0, state.verdict?.atMs ?? 0))
+    return ageHtml(state.backedUpMs)
   if (restorable?.until) return ageHtml(Date.parse(restorable.until))
   return answer === 'no' ? 'none found' : 'unknown'
 }

@@ -5,6 +5,7 @@ import type { RecentRun } from '../audit/record/store.ts'
 import { readIntactEvents } from '../audit/verify/verify-one.ts'
 import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { membersIn } from '../dsl/inventory/member-status.ts'
+import type { SystemDeclaration } from '../dsl/plugin/declaration.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { isInspection, showsHistory, systemOf } from '../dsl/systems.ts'
 import { recordOf } from '../dsl/util/json.ts'
@@ -52,7 +53,7 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
   const { runbooks, actions, history } = systemOf(cluster)
   const latest = async <Key extends keyof RunResults>(key: Key, runbook: string | undefined) => {
     for (const run of runs.filter((one) => one.runbook === runbook)) {
-      const { [key]: found } = await readResults(store, run, actions.diagnosis)
+      const { [key]: found } = await readResults(store, run, actions)
       if (found !== undefined) return found
     }
     return undefined
@@ -67,13 +68,13 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
     for (const run of finished.filter(
       ({ runbook, outcome }) => runbook === name && outcome !== 'cancelled',
     )) {
-      const { tookMs, ...results } = await readResults(store, run, actions.diagnosis)
+      const { tookMs, ...results } = await readResults(store, run, actions)
       if (results[mark]) return { ...run, tookMs }
     }
     return undefined
   }
   const results = []
-  for (const run of runs) results.push({ run, ...(await readResults(store, run, actions.diagnosis)) })
+  for (const run of runs) results.push({ run, ...(await readResults(store, run, actions)) })
   const verdicts = results.flatMap(({ run, verdict }) => (verdict ? { ...verdict, run: run.run } : []))
   const failed = results.flatMap(({ run, hasReadBackup }) =>
     hasReadBackup && run.ended && !['done', 'cancelled'].includes(run.ended.outcome) ? run.ended : [],
@@ -99,6 +100,8 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
     verdict: verdicts.toSorted((a, b) => b.atMs - a.atMs)[0],
     /** The last run that failed after it had begun to read a backup. It may have recorded damage. */
     suspect: failed.toSorted((a, b) => b.atMs - a.atMs)[0],
+    /** The time of the newest backup that a run has taken; 0 if there is none. */
+    backedUpMs: Math.max(0, ...results.map(({ backedUpMs = 0 }) => backedUpMs)),
     backup: await lastOf(runbooks.backup, 'hasBegun'),
     drill: await lastOf(runbooks.drill, 'hasReadBackup'),
     /** The end of the last run that may have changed the cluster. */
@@ -115,6 +118,7 @@ export const mayChange = (cluster: Cluster, runbook: string): boolean =>
 interface RunResults {
   hasBegun?: true
   tookMs?: number
+  backedUpMs?: number
   hasReadBackup?: true
   verdict?: BackupVerdict & { readonly atMs: number }
   check?: ClusterCheck
@@ -127,7 +131,11 @@ interface RunResults {
 const known = new Map<string, RunResults>()
 const mostKnown = 10_000
 
-async function readResults(store: Archive, { run, workflow, cluster, ended }: RecentRun, diagnosis: string) {
+async function readResults(
+  store: Archive,
+  { run, workflow, cluster, ended }: RecentRun,
+  actions: SystemDeclaration['actions'],
+) {
   const results = known.get(run) ?? {}
   if (known.has(run)) return results
   const events = await readIntactEvents(store, run, ['action.begun', 'action.done', 'run.ended'])
@@ -143,7 +151,8 @@ async function readResults(store: Archive, { run, workflow, cluster, ended }: Re
     const times = listing.safeParse(data.output).data
     const output = recordOf(data.output)
     const verdict = backupVerdict.safeParse(output['backupVerdict']).data
-    if (action === diagnosis) results.check = checkOf(workflow, atMs, data.output)
+    if (action === actions.backup) results.backedUpMs = Date.parse(String(output['takenAt'])) || 0
+    if (action === actions.diagnosis) results.check = checkOf(workflow, atMs, data.output)
     if (verdict) results.verdict = { ...verdict, atMs }
     const history = keyHistory.safeParse(data.output).data
     if (history) results.history = { ...history, atMs, run }

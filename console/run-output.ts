@@ -7,6 +7,8 @@ import { truncatedWithCount } from '../audit/report/visible.ts'
 import { page, runPath } from '../audit/site/frame.ts'
 import type { SiteResponse } from '../audit/site/response.ts'
 import { noSuchRun } from '../audit/site/run.ts'
+import { withAuditor } from '../audit/verify/auditor.ts'
+import { tamperedText } from '../audit/verify/integrity.ts'
 import type { RunSnapshot } from '../client/run.ts'
 import { isJsonMap, type Json } from '../dsl/util/json.ts'
 import { consolePage } from '../views/pages/run-page.ts'
@@ -55,12 +57,17 @@ export async function logsPage(visit: Visit, name: string): Promise<SiteResponse
   const row = await findVisibleRun(visit, name)
   if (!row) return noSuchRun(name)
   const [step, from] = [fields.text('step'), Math.max(0, Math.trunc(Number(fields.text('from'))) || 0)]
-  const [variables, { entries, hasMore }] = await Promise.all([
+  const [tampered, variables, { entries, hasMore }] = await Promise.all([
+    withAuditor(visit.store, visit.verify, (auditor) => auditor.tampered(row.run)),
     from === 0 && readRunVariables(connection, row),
     readEntries(visit, row, step, from),
   ])
   const path = consolePage('', 'logs', name)
   return page(`Log of ${row.workflow}`, [
+    tampered &&
+      html`<div class="box bad" role="alert">
+        <strong>${tamperedText(row.workflow, tampered.integrity)}</strong> Do not rely on this log.
+      </div>`,
     html`<nav class="pages" aria-label="This run">
       <a href="${consolePage('', 'live', row.workflow)}">Run</a>
       <a href="${runPath(row.run)}">Report</a>

@@ -38,3 +38,8 @@ steps:
           message: >-
             Prometheus still lists the old members of ${{ inputs.cluster }}: ${{ failure.message }} Fix the problem,
             then run etcd-after-change again.
+
+outputs:
+  summary: >-
+    The services under `after` in the inventory now list the current members of ${{ inputs.cluster }}, unless their step
+    was skipped or failed.

@@ -33,7 +33,7 @@ dl{display:grid;grid-template-columns:minmax(7rem,max-content) 1fr;gap:.35rem 1.
 dt,dd{margin:0;min-width:0;overflow-wrap:anywhere}
 dd p:first-child,dd ul:first-child{margin-top:0}
 .muted,dt,.note,.aside,.under{color:var(--muted)}
-.note,.aside{font-size:.92em}.aside{margin-left:.5rem}
+.note,.aside{font-size:.92em}.aside{display:inline-block;margin-left:.5rem}
 .under{font-weight:400;font-size:.86em;overflow-wrap:anywhere}
 .lines,.exact{white-space:pre-wrap}
 .lead{font-size:1.12rem}.state{font-weight:600}

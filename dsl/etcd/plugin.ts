@@ -17,7 +17,7 @@ export const etcd = {
     return replaces && runbooks.includes('etcd-recover') ? 'etcd-restore-over' : undefined
   },
   system: {
-    actions: { health: 'etcd.inspect', diagnosis: 'etcd.survey' },
+    actions: { health: 'etcd.inspect', diagnosis: 'etcd.survey', backup: 'etcd.backup' },
     statusKey: 'etcd',
     runbooks: { inspect: 'etcd-inspect', backup: 'etcd-backup', drill: 'etcd-backup-drill' },
     restores: {

@@ -16,8 +16,8 @@ export interface PluginDeclaration {
 }
 
 export interface SystemDeclaration {
-  /** Read actions with the outputs of `cluster.inspect` and `cluster.diagnose`. */
-  readonly actions: { readonly health: string; readonly diagnosis: string }
+  /** Read actions with the outputs of `cluster.inspect` and `cluster.diagnose`, and the action that returns a backup's `takenAt`. */
+  readonly actions: { readonly health: string; readonly diagnosis: string; readonly backup?: string }
   /** The output of the diagnosis that contains the members, unless they are at the top level. */
   readonly statusKey?: string
   /** `inspect` runs the diagnosis. The `look` permission allows it. */

@@ -81,6 +81,7 @@ function waitedFor(approval: Approval | undefined): string {
 }
 
 const memberStopped: RefusalCode = 'member-stopped'
+const assertion: RefusalCode = 'assertion'
 const hookFailed: RefusalCode = 'hook-failed'
 
 export const failureVerdicts = {
@@ -92,7 +93,7 @@ export const failureVerdicts = {
 function titleOf({ approval, failure: { summary, kind, guard, code } }: Waiting): string {
   if (approval?.window?.isPause) return withinRows(`Paused before: ${summary}`, 2)
   if (approval) return withinRows(`${approval.overrides === undefined ? '' : 'OVERRIDE: '}${summary}`, 2)
-  if (code === memberStopped) return `${withinRows(summary, 2)}: failed`
+  if (code === memberStopped || code === assertion) return `${withinRows(summary, 2)}: failed`
   return `${withinRows(summary, 2)} ${failureVerdicts[kind]}${guard === undefined ? '' : ` by the guard "${guard}"`}`
 }
 
@@ -258,11 +259,12 @@ function choiceOf(
 }
 
 /** Explains why decisions are withheld, with one sentence per distinct reason. */
-function withheldTexts({ approval, withheld }: Waiting): readonly string[] {
+function withheldTexts({ approval, withheld, canReload }: Waiting): readonly string[] {
   if (approval) return []
   const kinds = ['retry', 'skip', 'rollback', 'abort'] as const
   return [...new Set(kinds.flatMap((kind) => withheld[kind] ?? []))].map((why) => {
     const alike = kinds.filter((kind) => withheld[kind] === why)
-    return `${alike.join(', ')} ${alike.length === 1 ? 'is' : 'are'} not possible: ${why}`
+    const names = alike.map((kind) => (kind === 'retry' && canReload ? 'a plain retry' : kind))
+    return `${names.join(', ')} ${alike.length === 1 ? 'is' : 'are'} not possible: ${why}`
   })
 }

@@ -576,5 +576,5 @@ const noReturnReason = ({ noReturn }: Step, { scope }: StepContext): string =>
 
 /** True if a retry would fail again. An `assert` or a call only reads earlier results, which do not change. */
 const failsAgain = ({ kind }: Step): boolean => kind === 'assert' || kind === 'call'
-const whyNoRetry = 'a retry would fail in the same way; fix the cause and start a new run'
+const whyNoRetry = 'the same step would fail in the same way; correct the runbook, or start a new run'
 const nothingToUndo = 'nothing was done that can be undone, so there is nothing to roll back'

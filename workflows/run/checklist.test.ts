@@ -65,7 +65,6 @@ Steps:
 - ✔ look (1.5 s)
 - ● move
 - \u2003✖ h1: stop etcd (failed, waiting)
-- ○ last
 `)
 })
 

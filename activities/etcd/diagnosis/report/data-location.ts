@@ -8,7 +8,7 @@ import { setAsideByRestore } from '../observe/moves.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { hostsOfOldQuorum } from '../rules/hosts.ts'
 import { clusterOfMembers } from '../rules/recovery.ts'
-import { classifyHost, clusterOn, isUnmounted, obstacleOf } from '../rules/standing.ts'
+import { classifyHost, clusterOn, hasStartedEmpty, isUnmounted, obstacleOf } from '../rules/standing.ts'
 
 export type BackupReach = Pick<BackupVerdict, 'answer' | 'restorable'> &
   Partial<Pick<BackupVerdict, 'problems'>>
@@ -115,7 +115,7 @@ function holdersText(copies: readonly PlacedCopy[], served: string, mayBePartial
   return `${they(copies.map(placeText), 'has', 'have')} your data${revision < 0 ? '' : `, up to revision ${revision}`}.`
 }
 
-type DataState = 'there' | 'aside' | 'foreign' | 'none' | 'damaged' | 'unknown'
+type DataState = 'there' | 'aside' | 'foreign' | 'none' | 'notFound' | 'damaged' | 'unknown'
 
 function stateOf(host: ObservedHost, { hosts }: Observation): DataState {
   if (names(setAsideByRestore(hosts)).includes(host.host)) return 'aside'
@@ -124,7 +124,7 @@ function stateOf(host: ObservedHost, { hosts }: Observation): DataState {
   const standing = classifyHost(host)
   if (standing === 'unknown' || standing === 'unreachable') return 'unknown'
   if (standing === 'empty') return 'none'
-  if (standing === 'damaged') return 'damaged'
+  if (standing === 'damaged') return hasStartedEmpty(host) ? 'notFound' : 'damaged'
   if (clusterOn(host) !== '' && clusterOn(host) !== clusterOfMembers(hosts)) return 'foreign'
   return host.status || host.data === 'there' ? 'there' : 'unknown'
 }
@@ -138,8 +138,15 @@ function ofOutage(seen: Observation, { answer, restorable, problems }: BackupRea
   const highest = Math.max(0, ...revisions)
   // The log of a stopped member can be ahead of its database.
   const reach = highest > 0 ? `, up to at least revision ${highest}` : ''
+  // An obstacle to the recovery is the subject of the next lines.
+  const doubt = problems?.find(({ code, isDecisive }) => isDecisive && code !== 'recovery-obstructed')
   const backup = restorable
-    ? `The backups reach revision ${restorable.revision}${answer === 'yes' ? '' : ', but are in doubt'}.${answer === 'yes' || !problems?.[0] ? '' : ` ${splitSentence(problems[0].message)[0]}`}`
+    ? answer === 'yes'
+      ? `The backups reach revision ${restorable.revision}.`
+      : sentences(
+          `The backups reach revision ${restorable.revision}, but are in doubt.`,
+          doubt && splitSentence(doubt.message)[0],
+        )
     : answer === 'no'
       ? 'No usable backup was found.'
       : 'The state of the backups is unknown.'
@@ -147,6 +154,7 @@ function ofOutage(seen: Observation, { answer, restorable, problems }: BackupRea
     say('there', (hosts) => `${they(hosts, 'has', 'have')} data${reach}.`),
     say('aside', (hosts) => `The data on ${list(hosts)} was moved aside.`),
     say('none', (hosts) => `${they(hosts, 'has', 'have')} no data.`),
+    say('notFound', (hosts) => `etcd found no data on ${list(hosts)}.`),
     say('damaged', (hosts) => `The data on ${list(hosts)} is damaged.`),
     say('foreign', (hosts) => `${they(hosts, 'has', 'have')} another cluster's data.`),
     say('unknown', (hosts) => `The state of the data on ${list(hosts)} is unknown.`),

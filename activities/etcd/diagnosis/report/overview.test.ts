@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import {
   alarms,
+  died,
   down,
   readable,
   type Sample,
@@ -52,6 +53,8 @@ const startedEmpty = (...copies: readonly Partial<PlacedCopy>[]): Sample => ({
   },
 })
 
+const withoutLog = (error: string) => ({ ...died(error), memberId: '' })
+
 const hasLost = 'demo has lost writes: h1 started empty, and serves revision 242.'
 const recover = 'Run: quorate run etcd-recover -c demo'
 
@@ -96,9 +99,24 @@ test.each<[string, Sample, readonly string[]]>([
     'one has no data and one is silent',
     { ...twoDown, host: { h2: wiped, h3: silent } },
     [
-      'demo has lost quorum: only h1 can still run.',
+      'demo has lost quorum: only h1 can still run. Bring h3 back if you can.',
       'h1 has data. h2 has no data. The state of the data on h3 is unknown. No usable backup was found.',
       'Run: quorate run etcd-recover -c demo -i acknowledgeUnreachable=h3',
+    ],
+  ],
+  [
+    'one was wiped and restarted, and one has a damaged log',
+    {
+      ...twoDown,
+      host: {
+        h2: withoutLog('member 1 has already been bootstrapped'),
+        h3: withoutLog('walpb: crc mismatch'),
+      },
+    },
+    [
+      'demo has lost quorum: only h1 can still run.',
+      'h1 has data. etcd found no data on h2. The data on h3 is damaged. No usable backup was found.',
+      'Run: quorate run etcd-recover -c demo',
     ],
   ],
   [

@@ -172,11 +172,14 @@ const openings: Partial<Record<FindingCode, (seen: Observation, fact: Fact) => P
     more: sentences(fact('why'), 'If etcd does not start, use way=survivor.'),
   }),
   'quorum-data-lost': (seen, fact) => ({
-    problem: outage(seen, fact('usable') ? `only ${fact('usable')} can still run` : 'no member can run'),
+    // A host that returns can make the restore unnecessary, so this precedes the command.
+    problem: sentences(
+      outage(seen, fact('usable') ? `only ${fact('usable')} can still run` : 'no member can run'),
+      fact('unreachable') && `Bring ${fact('unreachable')} back if you can.`,
+    ),
     more: sentences(
       fact('why'),
       fact('failures') && `Starting etcd would fail again. ${fact('failures')}`,
-      fact('unreachable') && `Bring ${fact('unreachable')} back if you can.`,
       fact('expired') && `Renew the expired certificates of ${fact('expired')} before a restore.`,
     ),
   }),

@@ -7,7 +7,14 @@ import { judgePeering, renewCertificates } from './peers.ts'
 import { hasExpired, judgeEnded, renewal, troubleOf, whyUnknown } from './member-down.ts'
 import { nextStartFindings } from './hosts.ts'
 import { confirming } from './replacement.ts'
-import { clusterOn, type HostStanding, isUnmounted, classifyHost, obstacleOf } from './standing.ts'
+import {
+  clusterOn,
+  hasStartedEmpty,
+  type HostStanding,
+  isUnmounted,
+  classifyHost,
+  obstacleOf,
+} from './standing.ts'
 import { copyText, lostCopies } from '../../backup/history/copy.ts'
 import { newerTexts, restoreOf } from './history.ts'
 import { hasOwnWrites } from '../../backup/history/place.ts'
@@ -181,7 +188,7 @@ function judgeLoss(seen: Observation, able: readonly ObservedHost[], lost: Lost)
   if (unreachable.length === members.length)
     return found('cluster-unreachable', { cluster: lost.cluster, unreachable }, ifRepairFails(restore))
   const failures = hostsThat(seen, 'damaged', 'failed').map(
-    ({ host, damage, lastStart }) => `On ${host}: ${damage || lastStart.text}`,
+    (one) => `On ${one.host}: ${(!hasStartedEmpty(one) && one.damage) || one.lastStart.text}`,
   )
   const evidence = {
     ...lost,

@@ -45,6 +45,13 @@ function dataFault(host: ObservedHost): HostStanding | undefined {
   return (remedy === 'replace' && !isOver) || (cause === 'panic' && repeated) ? 'failed' : undefined
 }
 
+/**
+ * True if etcd found no log and exited. It creates a database before it looks for its cluster, so the one that is there
+ * may be empty. Source: etcd, `bootstrap` in server/etcdserver/bootstrap.go.
+ */
+export const hasStartedEmpty = ({ lastStart, memberId }: ObservedHost): boolean =>
+  lastStart.cause === 'alreadyBootstrapped' && memberId === ''
+
 export const hasEnded = ({ service }: ObservedHost): boolean =>
   service === 'stopped' || service === 'restarting'
 
