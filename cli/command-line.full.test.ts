@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative, resolve } from 'node:path'
+import { join, relative, relative, resolve } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { type ResolvedCommand, UsageError } from './command.ts'
 import { normalizeArguments, readCommandLine } from './command-line.ts'
@@ -212,7 +212,7 @@ describe('a command loads no more than it needs', () => {
   const asData = (code: string) => `data:text/javascript,${encodeURIComponent(code)}`
   const hooked = asData(`import { register } from 'node:module'; register(${JSON.stringify(asData(hook))})`)
 
-  /** Returns the files that Node loads and the modules in them. The bundler marks the start of each module. */
+  /** Returns the files that Node loads and the modules in them. */
   function loadedBy(...args: readonly string[]) {
     const { stdout, stderr } = spawnSync(
       process.execPath,
@@ -220,7 +220,8 @@ describe('a command loads no more than it needs', () => {
       { cwd: root, encoding: 'utf8' },
     )
     const files = stderr.match(/(?<=^file:\/\/).+/gm) ?? []
-    const modules = files.flatMap((file) => readFileSync(file, 'utf8').match(/(?<=^\/\/ )\S+\.js$/gm) ?? [])
+    const parts = JSON.parse(readFileSync(resolve(root, 'dist/command-parts.json'), 'utf8'))
+    const modules = files.flatMap((file): string[] => parts[relative(root, file)] ?? [])
     const packages = modules.flatMap((path) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? [])
     return { stdout, files, modules, packages: [...new Set(packages)].toSorted() }
   }

@@ -113,6 +113,13 @@ const built = await Promise.all([
   }),
 ])
 
+// The tests read which modules each part of the command has.
+const parts = Object.entries(built[0].metafile.outputs).map(([file, { inputs }]) => [
+  file,
+  Object.keys(inputs),
+])
+writeFileSync(join(dist, 'command-parts.json'), JSON.stringify(Object.fromEntries(parts)))
+
 const [, map] = /sourceMappingURL=.*base64,(.*)/.exec(readFileSync(join(dist, 'workflow-bundle.js'), 'utf8'))
 const { sources } = JSON.parse(Buffer.from(map, 'base64').toString())
 const files = [...sources, ...built.flatMap(({ metafile }) => Object.keys(metafile.inputs))]

@@ -16,7 +16,7 @@ import fc from 'fast-check'
 import { parseSegmentName } from '../../activities/etcd/backup/continuous/piece.ts'
 import { readBackups } from '../../cli/etcd/read-backups.ts'
 import type { BackupVerdict } from '../../views/backup-verdict.ts'
-import { inCampaign, seed } from '../support/breadth.ts'
+import { campaignTest, inCampaign, seed } from '../support/breadth.ts'
 import { restored, startFollower } from '../support/changes.ts'
 import { allKeysOf, otherClient } from '../support/keys.ts'
 import type { Copy } from '../../activities/etcd/recovery/survey/copy.ts'
@@ -269,7 +269,7 @@ const valueAt = async (time: string) => {
   return (await client.kv.range({ key: Buffer.from('clock'), revision })).kvs[0]?.value.toString()
 }
 
-test("times stay right while the worker's clock jumps", async () => {
+campaignTest("times stay right while the worker's clock jumps", async () => {
   useNewDestinations(true)
   follower = startFollower(at)
   await follower.untilWhole()

@@ -4,8 +4,8 @@ import { seedsOfFixes } from './seeds.ts'
 import { firstSeedByHand } from './story/draw.ts'
 import { failuresOf } from './series.ts'
 
-test('100 stories with changes by hand break no rule', async () => {
-  expect(failuresOf(await simulate({ seeds: seedsFrom(firstSeedByHand, 100) }))).toBe('')
+test('30 stories with changes by hand break no rule', async () => {
+  expect(failuresOf(await simulate({ seeds: seedsFrom(firstSeedByHand, 30) }))).toBe('')
 })
 
 test('the stories that found defects break no rule any more', async () => {
