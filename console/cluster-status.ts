@@ -42,7 +42,7 @@ export function statusOf(
   const { backup, drill } = state
   const check = currentCheck(state)
   const sighting = currentSighting(cluster, state)
-  if (check?.isQuorumLost || sighting?.isQuorumLost) return 'quorumLost'
+  if (check?.isQuorumLost || sighting?.isQuorumLost || state.isOutageSeen) return 'quorumLost'
   if (sighting && !isHealthy(sighting))
     return sighting.members.every(({ unknown }) => unknown) ? 'silent' : 'unhealthy'
   const isPartial =

@@ -92,6 +92,8 @@ test.each<[string, string | undefined, SampleRun[]]>([
   ['outdated', 'yes', [check(9), saw('etcd-stop-cluster', 'done', well, true)]],
   ['quorumLost', 'yes', [check(9), saw('etcd-recover', 'aborted', lost, true)]],
   ['quorumLost', undefined, [saw('etcd-recover', 'failed', lost)]],
+  ['quorumLost', 'yes', [check(9), saw('etcd-recover', 'open', lost, true)]],
+  ['healthy', 'yes', [check(9), saw('etcd-recover', 'open', { ...lost, ...well })]],
   ['afterRun', 'yes', [check(9, false), saw('etcd-recover', 'done', { ...lost, ...well })]],
   ['afterRun', 'yes', [check(9, false), saw('etcd-recover', 'failed', { ...lost, ...well })]],
   ['healthy', 'yes', [{ ...saw('etcd-recover', 'failed', lost), atMs: ago(30) }, check(5)]],
@@ -137,7 +139,7 @@ test("a recovery's own backup is the newest, and a cluster that needs no attenti
   await log.add(saw('etcd-recover', 'done', { ...well, 'etcd.backup': { takenAt: iso(200) } }))
   await log.add({ ...check(600), cluster: 'calm' })
   const page = markupText(html`${(await clustersPage(visitOf(['demo', 'calm']))).content}`)
-  expect(page).toMatch(/Backed up:"><[^>]*>3 min ago/)
+  expect(page).toContain(`Backed up:"><time title="${iso(200).slice(0, 19).replace('T', ' ')}`)
   expect(page).toContain('data-of="Attention:"></td>')
 })
 

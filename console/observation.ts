@@ -90,6 +90,10 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
       ...last,
       sighting: sighting && sighting.atMs > (check?.atMs ?? 0) ? sighting : undefined,
     },
+    /** Set if an active run, such as a recovery, has found since the check that quorum is lost. */
+    isOutageSeen: results.some(
+      ({ run, sighting: seen }) => !run.ended && seen?.isQuorumLost && seen.atMs > (check?.atMs ?? 0),
+    ),
     restorable: await latest('restorable', runbooks.inspect),
     history: await latest('history', history?.show),
     /** The last run that was to show the history, unless it has succeeded. */
@@ -139,7 +143,7 @@ async function readResults(
   const results = known.get(run) ?? {}
   if (known.has(run)) return results
   const events = await readIntactEvents(store, run, ['action.begun', 'action.done', 'run.ended'])
-  const sighting = ended && sightingIn(events, cluster)
+  const sighting = sightingIn(events, cluster)
   if (sighting) results.sighting = sighting
   for (const { name, action = '', at, data } of events) {
     if (name === 'action.begun') results.hasBegun = true

@@ -67,6 +67,7 @@ export function questionHtml(
   const [choices, { approval, ask }] = [choicesFor(visit, run), waiting]
   const key = `${id}-${ask}`
   const effects = all.map(({ label, effect }) => item(`${label}: ${effect}`))
+  const areEffectsPlain = approval !== undefined && !waiting.rejectionRollsBack
   const has = (kind: string) => choices.some((one) => one.kind === kind)
   // Pressing Enter in a field triggers the first button, so the first button is a disabled placeholder.
   const form = html`<form method="post" action="${consolePage('', 'live', id)}">
@@ -128,12 +129,12 @@ export function questionHtml(
     </h2>
     ${linesHtml(lead)}
     <p>${how}</p>
-    ${approval === undefined && linesHtml(effects)}
+    ${!areEffectsPlain && linesHtml(effects)}
     ${choices.length > 0 ? form : waiting.lentTo ? html`<p><a href="${consolePage('', 'live', waiting.lentTo.run)}">Follow the remedy</a></p>` : html`<p class="warn">${whyNone}</p>`}
     ${(needsAnother || approval?.window !== undefined) && visit.emergencyRoles.length > 0 && emergency}
     <details id="details-${key}">
       <summary>Details</summary>
-      ${linesHtml([...evidence, ...(approval ? effects : []), ...terms])}
+      ${linesHtml([...evidence, ...(areEffectsPlain ? effects : []), ...terms])}
     </details>
   </section>`
 }

@@ -54,7 +54,9 @@ test('the engine names no action or runbook of a plugin', () => {
 
 test('what a system declares exists', () => {
   for (const system of systems) {
-    expect(Object.values(system.actions).map((name) => catalogue.get(name)?.effect)).toEqual(['read', 'read'])
+    const { health, diagnosis, backup } = system.actions
+    expect([health, diagnosis].map((name) => catalogue.get(name)?.effect)).toEqual(['read', 'read'])
+    expect(backup === undefined || catalogue.has(backup)).toBe(true)
     expect(runbooks).toEqual(expect.arrayContaining(Object.values(system.runbooks)))
   }
   for (const { name, system } of declared)

@@ -12,8 +12,8 @@ import { lacksWorker, runLayout } from '../../views/run/layout.ts'
  * `sinceMs` are left out.
  */
 export function lineWriter(sinceMs = 0): (run: RunSnapshot, options: ViewOptions) => readonly string[] {
-  // `-` is the key for states that print no line.
-  const shown = new Set<string>(['-'])
+  // `-` is the key for states that print no line. Whoever continues a run has seen what it reaches.
+  const shown = new Set<string>(sinceMs > 0 ? ['-', 'reach'] : ['-'])
   const isNew = (key: string): boolean => !shown.has(key) && shown.add(key).size > 0
   /** The checks that were shown as running. The outline drops them once they have passed. */
   const begun = new Map<string, StepView>()

@@ -13,7 +13,7 @@ import type { Decision, DecisionKind, Reload, RunIdentity, UpdateName, Waiting }
 import { heldText } from './unconfirmed.ts'
 import { Sender } from './sender.ts'
 import { checkSignature, type SentDecision } from './signature.ts'
-import { oneLine, present } from '../../dsl/util/text.ts'
+import { firstLines, oneLine, present } from '../../dsl/util/text.ts'
 import { argumentOf, type Author, authorOf, rejection } from './update-argument.ts'
 import { whyNotAllowed, othersOf } from './who-may.ts'
 import { checkDecisionWithWorker } from './worker-check.ts'
@@ -388,7 +388,8 @@ function answerWith(kind: DecisionKind, description: string, ...extraFields: str
 function accepted(what: string, waiting: Waiting, missing: number): UpdateAnswer {
   const { failure, approval } = waiting
   const more = missing === 1 ? '; 1 more approval is required' : `; ${missing} more approvals are required`
-  const question = approval && !approval.edit ? ` The question was: ${oneLine(leadText(waiting), 300)}` : ''
+  const lines = approval && !approval.edit ? firstLines(leadText(waiting).split('\n'), 3, () => '…') : []
+  const question = lines.length > 0 ? ` The question was: ${oneLine(lines.join(' '), 300)}` : ''
   const brief = `Accepted: ${what} "${failure.summary}"${missing === 0 ? '' : more}.`
   return { message: `${brief}${question}`, ...(approval && { brief }), ...(missing > 0 && { missing }) }
 }

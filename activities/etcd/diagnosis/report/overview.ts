@@ -178,8 +178,8 @@ const openings: Partial<Record<FindingCode, (seen: Observation, fact: Fact) => P
       fact('unreachable') && `Bring ${fact('unreachable')} back if you can.`,
     ),
     more: sentences(
-      fact('why'),
-      fact('failures') && `Starting etcd would fail again. ${fact('failures')}`,
+      // `why` would describe a member in a crash loop as one that may be running.
+      fact('failures') ? `Starting etcd would fail again. ${fact('failures')}` : fact('why'),
       fact('expired') && `Renew the expired certificates of ${fact('expired')} before a restore.`,
     ),
   }),

@@ -58,7 +58,8 @@ function hostLine(view: HostView, copy: Copy | undefined): string {
   const { host, member, reachable, service, data, why, lastEnd, failure } = view
   const log = copy?.kind === 'survivor' && copy.log
   const facts = [
-    reachable ? `etcd ${service}` : 'unreachable',
+    // The run may have stopped it since.
+    reachable ? `etcd ${service === 'running' ? 'was running' : service}` : 'unreachable',
     data === 'none' && 'no data',
     lastEnd === 'damaged' && 'damaged data',
     log && `log ends at index ${log.index} of term ${log.term}`,
