@@ -58,6 +58,15 @@ async function run(text: string, inputs: object): Promise<unknown> {
     .run(context as never)
 }
 
+test.each([
+  ['data-loss', 'cluster'],
+  ['outage', undefined],
+])('a remedy with the harm %s keeps a waiting run from undoing its steps: %s', (harm, replaces) => {
+  const own = fileOf(`${head('change')}harm: ${harm}\n${host}run: 'true'\n`)
+  if (!own.ok) throw new Error(printProblems(own.problems, new Map()))
+  expect(actionFrom(own.value).replaces).toBe(replaces)
+})
+
 const echo = `  secretOf: { description: A secret, secret: true }
   count: { type: integer, description: How many, default: 3 }
 outputs:

@@ -30,6 +30,7 @@ export function actionFrom(own: CustomAction): Action {
     ofUser: true,
     ...(own.spec.effect === 'change' && own.harm === undefined && { mayDisrupt: true }),
     ...(own.harm && { declaresHarm: true }),
+    ...(own.harm === 'data-loss' && { replaces: 'cluster' }),
     names: namesIn(own),
     prepare: (raw) => prepared(own, inputsOf(own, asJson(raw))),
   }
