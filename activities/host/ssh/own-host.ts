@@ -1,10 +1,13 @@
 import { networkInterfaces } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { cached } from '../../../dsl/util/cached.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { type Contender, firstReached, type Reached, type Unreached } from './race.ts'
+import { inShell, shellScript } from '../../common/shell-script.ts'
+import { sudo } from './sudo.ts'
 import type { Connection } from './connection.ts'
 import type { ConnectionPool } from './pool.ts'
 import { endpointsOf } from '../../../dsl/inventory/sections.ts'
@@ -18,6 +21,7 @@ export type RecentFailures = Map<string, { readonly untilMs: number; readonly fa
 
 const refusalKeptMs = 100
 const failedLoginKeptMs = 1000
+const cacheScript = shellScript('host/files/cache-file.sh')
 
 /** Wraps a host for use as the origin of connections to its members. */
 export function ownHost(pool: ConnectionPool, inventory: Inventory, host: Host, recent: RecentFailures) {
@@ -29,6 +33,14 @@ export function ownHost(pool: ConnectionPool, inventory: Inventory, host: Host, 
      * `sinceMs`.
      */
     finishLogin: (sinceMs: number) => pool.finishLogin(host.name, sinceMs),
+    /** Reads a file into the host's page cache. This only saves time, so it never throws or waits long for a login. */
+    async cacheFile(path: string, bytes: number, signal: AbortSignal | undefined): Promise<void> {
+      const { read, sshCommand } = timeoutsOf(host)
+      const argv = [...(host.ssh.sudo ? sudo : []), ...inShell('cache', cacheScript, path, bytes)]
+      await Promise.race([pool.connection(host.name), sleep(read, undefined, { ref: false })])
+        .then((connection) => connection?.run(argv, { repeatable: true, timeoutMs: sshCommand, signal }))
+        .catch(() => undefined)
+    },
     /** Connects from the host to a port of its member. Never throws. */
     async connect(target: MemberPort, signal: AbortSignal): Promise<Reached | Unreached> {
       const { address, port } = target

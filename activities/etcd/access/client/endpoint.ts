@@ -29,9 +29,17 @@ interface EndpointConfig {
   readonly url: string
   readonly channel: Channel
   readonly clusterVersion: EtcdEndpoint['clusterVersion']
+  readonly cacheDatabase?: (bytes: number, signal: AbortSignal | undefined) => Promise<void>
   readonly observe?: ChangeObserver | undefined
   readonly timeouts?: AllTimeouts
 }
+
+/**
+ * A member applies no write while it hashes, and reads pages that are not cached one at a time. Reading a large
+ * database beforehand is sequential and blocks nothing.
+ * Source: etcd 3.6, `hashByRev` in server/storage/mvcc/kvstore.go; bbolt, `MADV_RANDOM` in bolt_unix.go.
+ */
+const leastCachedBytes = 32 * 2 ** 20
 
 /** Creates a member's client on top of a channel. */
 export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
@@ -82,7 +90,11 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
     usesAuth: (options) => refusesLogin(read(options).auth.authenticate(invalidLogin)),
     alarms: async (options) =>
       alarmsAnswer.parse(await read(options).maintenance.alarm({ action: AlarmAction.Get })),
-    hash: async (revision, options) => hashAnswer.parse(await scan(options).maintenance.hashKV({ revision })),
+    async hash(revision, options = {}) {
+      const { dbSizeBytes = 0, signal } = options
+      if (dbSizeBytes >= leastCachedBytes) await config.cacheDatabase?.(dbSizeBytes, signal)
+      return hashAnswer.parse(await scan(options).maintenance.hashKV({ revision }))
+    },
     async *snapshot(options) {
       const answers = channel.stream('Snapshot', {}, { timeoutMs: 3_600_000, ...options })
       for await (const answer of answers) yield snapshotPart.parse(answer).blob

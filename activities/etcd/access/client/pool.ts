@@ -92,6 +92,8 @@ function etcdCluster(
         channel: keeper ? withToken(port.channel, keeper) : port.channel,
         clusterVersion: (options) =>
           readClusterVersion(layout, (page) => get(host, page, options), !cluster.managed),
+        cacheDatabase: async (bytes, signal) =>
+          (await ownHosts(host))?.cacheFile(`${layout.dataDir}/member/snap/db`, bytes, signal),
         observe,
         timeouts,
       })
