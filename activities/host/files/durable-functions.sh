@@ -11,23 +11,25 @@
 #   write_whole PATH       replaces PATH with stdin, which is first written to PATH.new
 #
 # A file must be flushed before it is renamed, or a power failure can leave the new name with an empty file. The name
-# itself is only durable once its directory has been flushed. The functions overwrite no variables.
+# itself is only durable once its directory has been flushed. The functions overwrite only variables that start with
+# `flush_`.
 # Source: fsync(2), "does not necessarily ensure that the entry in the directory […] has also reached disk".
 
 . ./flush-function.sh
 . ./label-functions.sh
 
-flush_entry() (
-  for path; do
+flush_entry() {
+  flush_previous=
+  for flush_path; do
     shift
-    [ -L "$path" ] || set -- "$@" "$path"
-    path=${path%/}
-    case $path in */*) parent=${path%/*}/ ;; *) parent=. ;; esac
-    [ "$parent" = "${previous-}" ] || set -- "$@" "$parent"
-    previous=$parent
+    [ -L "$flush_path" ] || set -- "$@" "$flush_path"
+    flush_path=${flush_path%/}
+    case $flush_path in */*) flush_parent=${flush_path%/*}/ ;; *) flush_parent=. ;; esac
+    [ "$flush_parent" = "$flush_previous" ] || set -- "$@" "$flush_parent"
+    flush_previous=$flush_parent
   done
   flush "$@"
-)
+}
 flush_tree() (
   for top; do
     [ ! -d "$top" ] || find "$top/" \( -type f -o -type d \) -exec sync -- {} + 2>/dev/null ||

@@ -86,14 +86,17 @@ export async function digestOfFile(files: ReadableFiles, path: string): Promise<
 
 /** Streams the source to `write`. Captures errors from the source, because the receiver only sees the stream end. */
 async function passOn(sending: Sending, write: (open: () => Readable) => Promise<void>): Promise<SentFile> {
-  const { from, through = (read) => read, onProgress, bytesPerSecond = 0 } = sending
-  const [read, arrived] = [tally(onProgress), tally()]
+  const { from, through, onProgress, bytesPerSecond = 0 } = sending
+  const read = tally(onProgress)
+  const arrived = through ? tally() : read
   const broken: Error[] = []
   const streams: Readable[] = []
   const open = (): Readable => {
     const limited = atMost(bytesPerSecond, from.files.read(from.path))
     const whole = counted(limited, read, () => whyNotRead(sending, read))
-    const passed = counted(through(whole), arrived).on('error', (error) => broken.push(error))
+    const passed = (through ? counted(through(whole), arrived) : whole).on('error', (error) =>
+      broken.push(error),
+    )
     streams.push(passed, whole)
     return passed
   }
