@@ -13,7 +13,8 @@ const main = join(dist, 'cli', 'main.js')
 
 const { catalogue } = await import('../dist/activities/catalogue.js')
 writeFileSync(join(dist, 'catalogue.json'), JSON.stringify([...catalogue.values()]))
-const { buildLibrary, builtLibraryFile } = await import('../dist/worker/runbooks/compiled-once.js')
+const { builtLibraryFile } = await import('../dist/worker/runbooks/built-library.js')
+const { buildLibrary } = await import('../dist/worker/runbooks/compiled-once.js')
 writeFileSync(builtLibraryFile(), JSON.stringify(await buildLibrary(catalogue)))
 
 /** The command bundles these dependencies too, because most commands need them. */

@@ -26,12 +26,11 @@ export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<re
   let cache: { readonly key: string; readonly found: readonly RunbookFound[] } | undefined
   return async () => {
     const catalogue = await loadActionSpecs(environment)
-    const { compiled, isRunbook, libraryOf, readRunbooks } = await import('../../worker/runbooks/runbooks.ts')
+    const { compilerOf, isRunbook, readRunbooks } = await import('../../worker/runbooks/runbooks.ts')
     const sources = await readRunbooks(await directoriesOf(environment))
     const key = JSON.stringify([sources, [...catalogue.values()].filter(({ version }) => version)])
     if (cache?.key === key) return cache.found
-    const library = libraryOf(sources)
-    cache = { key, found: sources.filter(isRunbook).map((source) => compiled(source, catalogue, library)) }
+    cache = { key, found: sources.filter(isRunbook).map(compilerOf(sources, catalogue)) }
     return cache.found
   }
 }
@@ -39,13 +38,12 @@ export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<re
 /** Finds and compiles one runbook. Also returns all runbook names, for suggestions if the name is misspelled. */
 export async function loadLocalRunbook(name: string, environment: NodeJS.ProcessEnv) {
   const catalogue = await loadActionSpecs(environment)
-  const { compiled, isRunbook, libraryOf, readRunbooks, textsOf } =
-    await import('../../worker/runbooks/runbooks.ts')
+  const { compilerOf, isRunbook, readRunbooks, textsOf } = await import('../../worker/runbooks/runbooks.ts')
   const sources = await readRunbooks(await directoriesOf(environment))
   const runbooks = sources.filter(isRunbook)
   const source = runbooks.find((source) => source.name === name)
   return {
-    found: source && compiled(source, catalogue, libraryOf(sources)),
+    found: source && compilerOf(sources, catalogue)(source),
     names: runbooks.map((source) => source.name),
     texts: textsOf(sources),
   }

@@ -17,6 +17,7 @@ import { packageRoot } from '../../activities/common/package-root.ts'
 import { hasTopKey, topKeys } from '../../dsl/yaml/top-keys.ts'
 import { cached } from '../../dsl/util/cached.ts'
 import { templatePathsOf } from '../../dsl/compile/template-paths.ts'
+import { readBuiltLibrary } from './built-library.ts'
 import { readTemplates } from './template-files.ts'
 
 export interface RunbookOnDisk {
@@ -106,8 +107,22 @@ export async function findRunbooks(
   catalogue: Catalogue,
 ): Promise<readonly RunbookFound[]> {
   const sources = await readRunbooks(directories)
+  return sources.filter(isRunbook).map(compilerOf(sources, catalogue))
+}
+
+export const builtFor = (sources: readonly RunbookOnDisk[], catalogue: Catalogue) =>
+  readBuiltLibrary((names) => textsOf(sources.filter(({ name }) => names.includes(name))).values(), catalogue)
+
+/** Returns a function that compiles one of the sources, unless the build has done that. */
+export function compilerOf(sources: readonly RunbookOnDisk[], catalogue: Catalogue) {
   const library = libraryOf(sources)
-  return sources.filter(isRunbook).map((source) => compiled(source, catalogue, library))
+  let built: ReturnType<typeof builtFor> | undefined
+  return (source: RunbookOnDisk): RunbookFound => {
+    const known = source.builtIn && (built ??= builtFor(sources, catalogue)).get(source.name)
+    return known && known.warnings.length === 0
+      ? { ...source, compiled: { ok: true, value: known.program } }
+      : compiled(source, catalogue, library)
+  }
 }
 
 export function compiled(source: RunbookOnDisk, catalogue: Catalogue, library: Library): RunbookFound {
