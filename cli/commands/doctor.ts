@@ -47,6 +47,9 @@ const styles: Readonly<Record<DoctorFinding['state'], Style>> = {
   unknown: 'cyan',
 }
 
+/** The names that `--json` has are kept for programs. */
+const labels: Partial<Record<DoctorFinding['check'], string>> = { record: 'audit log', notices: 'channels' }
+
 function print(findings: readonly DoctorFinding[], terminal: Terminal): void {
   const indent = 19
   // Unless the output is a terminal, do not wrap, so that paths and commands can be searched for in logs.
@@ -55,7 +58,7 @@ function print(findings: readonly DoctorFinding[], terminal: Terminal): void {
     const lines = [...text.split('\n'), ...(remedy === '' ? [] : [`→ ${remedy}`])].flatMap((line) =>
       wrapped(line, columns),
     )
-    const head = `${styled(state.padEnd(9), styles[state], terminal.colour)}${check.padEnd(10)}`
+    const head = `${styled(state.padEnd(9), styles[state], terminal.colour)}${(labels[check] ?? check).padEnd(10)}`
     for (const [at, line] of lines.entries()) terminal.out(`${at === 0 ? head : ' '.repeat(indent)}${line}`)
   }
   const count = (state: string): number => findings.filter((one) => one.state === state).length

@@ -48,7 +48,13 @@ there are differences, and with code 2 if the file is invalid. Checks that could
       ...(!clusters.every(checkOf) && { kinds: await loadKinds(environment) }),
     })
     return closeAfter(actionEnvironment, async () => {
-      const check = (name: string) => (checkOf(name) ?? checkOwnKind)(actionEnvironment, name)
+      let done = 0
+      const check = async (name: string) => {
+        const found = await (checkOf(name) ?? checkOwnKind)(actionEnvironment, name)
+        if (++done % 50 === 0) terminal.err(`Checked ${done} of ${clusters.length} clusters.`)
+        return found
+      }
+      if (clusters.length > 10) terminal.err(`Checking ${clusters.length} clusters …`)
       const checked = await withRedaction(() => Promise.all(clusters.map(check)))
       const differences = checked.flatMap((one) => one.differences)
       const routes = checked.flatMap((one) => one.routes ?? [])

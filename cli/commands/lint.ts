@@ -24,13 +24,17 @@ files that belong to other tools.`,
     if (flags.on('json')) terminal.out(problemsJson(problems, warnings))
     else {
       const valid = paths.length === 1 ? `${paths[0]} is` : `All ${paths.length} files are`
-      if (problems.length + warnings.length > 0)
-        terminal.out(printProblems([...problems, ...warnings], texts))
+      const all = [...problems, ...warnings]
+      if (all.length > 0) terminal.out(printProblems(all.slice(0, mostPrinted), texts))
+      if (all.length > mostPrinted)
+        terminal.out(`\n… and ${counted(all.length - mostPrinted, 'more finding')}. --json lists them all.`)
       if (problems.length === 0) terminal.out(`${valid} valid${warned}.`)
     }
     return problems.length === 0 ? exitCodes.done : exitCodes.usage
   },
 }
+
+const mostPrinted = 100
 
 /** Returns the file itself, or the YAML files in a directory and below it. */
 async function filesMeant(path: string): Promise<readonly string[]> {
