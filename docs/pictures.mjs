@@ -41,5 +41,8 @@ if (failed > 0) {
 }
 for (const [picture, name] of Object.entries(pictures))
   copyFileSync(screenshot(name), join(root, 'docs/images', picture))
-execFileSync('optipng', ['-quiet', ...Object.keys(pictures)], { cwd: join(root, 'docs/images') })
+// With 256 colours, the pictures keep the package within its size limit.
+execFileSync('pngquant', ['--force', '--nofs', '--ext=.png', ...Object.keys(pictures)], {
+  cwd: join(root, 'docs/images'),
+})
 console.log(`Written: ${Object.keys(pictures).join(', ')}. Look at each before you commit it.`)

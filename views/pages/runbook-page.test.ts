@@ -139,6 +139,6 @@ test('the page contains a diagram', () => {
 
 test('the index lists all runbooks', () => {
   expect(runbooksIndex([program], 'All of them.')).toContain(
-    '| [everything](everything.md) | All kinds \\| of step | `disrupt` |',
+    '| [everything](everything.md) | All kinds \\| of step |',
   )
 })

@@ -44,15 +44,8 @@ export function runbookPage(
 
 /** The index of all runbook pages. */
 export function runbooksIndex(programs: readonly Program[], intro: string): string {
-  const rows = programs.map(
-    ({ name, title, effect }) => `| [${name}](${name}.md) | ${cell(title)} | \`${effect}\` |`,
-  )
-  return [
-    '# Runbooks',
-    intro,
-    ['| runbook | purpose | effect |', '|---|---|---|', ...rows].join('\n'),
-    '',
-  ].join('\n\n')
+  const rows = programs.map(({ name, title }) => `| [${name}](${name}.md) | ${cell(title)} |`)
+  return ['# Runbooks', intro, ['| runbook | purpose |', '|---|---|', ...rows].join('\n'), ''].join('\n\n')
 }
 
 const section = (heading: string, text: string): readonly string[] =>
@@ -62,7 +55,7 @@ const effects: Readonly<Record<Effect, string>> = {
   read: 'changes nothing',
   change: 'makes changes, but takes no member out of service',
   disrupt: 'takes members out of service, subject to the quorum rule below',
-  destroy: 'destroys data that cannot be recovered',
+  destroy: 'can delete data for good, such as old backups or a member',
 }
 
 const withoutCluster: Partial<typeof effects> = {
@@ -152,9 +145,12 @@ function approvalsAndChecks({ steps, actions }: Program): string {
   })
   const skippable = all.filter((step) => step.skippable).map((step) => stepTitle(step, actions, proseOf))
   return [
-    ...approvals.map(
-      (step) =>
-        `The run asks for approval: ${proseOf(step.message) || `${stepTitle(step, actions, proseOf)}.`}`,
+    ...new Set(
+      approvals.map((step) => {
+        // A message that is only an expression tells a reader nothing.
+        const message = step.message.kind === 'expression' ? '' : proseOf(step.message)
+        return `The run asks for approval: ${message || `${stepTitle(step, actions, proseOf)}.`}`
+      }),
     ),
     ...all.flatMap((step) =>
       step.kind === 'ask' ? [`The run asks for a value: ${proseOf(step.message)}`] : [],
