@@ -1,5 +1,5 @@
 /** `npm run test:full` plays the seeds up to this one. */
-export const lastFixedSeed = 200
+export const lastFixedSeed = 220
 
 /** Later seeds that found a defect. `npm test` plays them. */
 export const seedsOfFixes = [

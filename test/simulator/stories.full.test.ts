@@ -9,9 +9,9 @@ beforeAll(async () => {
   outcome = await simulate({ seeds: seedsFrom(1, lastFixedSeed) })
 })
 
-test('200 stories break no rule', () => {
+test('220 stories break no rule', () => {
   expect(failuresOf(outcome)).toBe('')
-  expect(outcome.played).toBe(200)
+  expect(outcome.played).toBe(220)
 })
 
 test('the stories reach every source, every kind of claim and the main procedures', () => {

@@ -9,6 +9,7 @@ const exempt: Readonly<Record<string, readonly string[]>> = {
     'etcd/access/managers/log-events',
     'etcd/access/managers/sources-functions',
     'etcd/config/files/list-etcds',
+    'host/files/cache-file',
   ],
   'They write only temporary files or caches.': [
     'etcd/operations/data/receive-database',
