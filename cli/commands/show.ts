@@ -23,7 +23,8 @@ export const show: Command = {
       const run = await describeRun(connection, id)
       const { noteShown } = await import('../shown-questions.ts')
       noteShown(invocation.environment, run)
-      const evidence = await readEvidence(connection, run.id)
+      // A worker that has reported the status is there, but may need time to replay a finished run again.
+      const evidence = await readEvidence(connection, run.id, run.status ? 30_000 : undefined)
       if (flags.on('json')) return terminal.out(JSON.stringify({ ...runJson(run), evidence }, null, 2))
       const { columns } = terminal.size()
       const options = {
