@@ -62,7 +62,7 @@ outputs:
   summary: >-
     ${{ inputs.cluster }} is backed up at revision ${{ steps.backup.revision }}, with ${{ countOf(steps.backup.keys,
     "key") }}, in `${{ steps.backup.host }}:${{ steps.backup.path }}`${{ steps.backup.copies.size() > 1 ? " and " +
-    countOf(steps.backup.copies.size() - 1, "more place") : "" }}.
+    countOf(steps.backup.copies.size() - 1, "more destination") : "" }}.
   highlights: [recoverable, missed, differing, thinned]
   host: ${{ steps.backup.host }}
   path: ${{ steps.backup.path }}
