@@ -1,4 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import type { Readable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServerChannel } from 'ssh2'
 import { sendSignal } from '../marker.ts'
 
@@ -14,8 +16,7 @@ export function runCommand(
   for (const stream of [channel, channel.stderr, ...child.stdio]) stream?.on('error', () => {})
   channel.pipe(child.stdin)
   child.stdout.pipe(channel, { end: false })
-  child.stderr.pipe(channel.stderr, { end: false })
-  reportEnd(channel, child, program)
+  reportEnd(channel, child, program, forwardErrors(child.stderr, channel))
   let group = child.pid
   /** Sends a signal to the process group of the command. */
   const signal = (name: string): void => {
@@ -32,8 +33,29 @@ export function runCommand(
   return { signal, hangUp }
 }
 
+/**
+ * Sends stderr only while the client's window has room, because ssh2 would never resume it after stdout has waited.
+ * Source: ssh2 1.17, `CHANNEL_WINDOW_ADJUST` in lib/server.js.
+ */
+async function forwardErrors(errors: Readable, channel: ServerChannel): Promise<void> {
+  const outgoing: { readonly window: number; readonly state: string } = Object(channel.outgoing)
+  try {
+    for await (const chunk of errors as AsyncIterable<Buffer>) {
+      while (outgoing.state === 'open' && outgoing.window < chunk.length) await sleep(5)
+      channel.stderr.write(chunk)
+    }
+  } catch {
+    // The client has disconnected.
+  }
+}
+
 /** Sends the exit status when the command exits, and closes the channel once no process has its output open. */
-function reportEnd(channel: ServerChannel, child: ChildProcess, program: string): void {
+function reportEnd(
+  channel: ServerChannel,
+  child: ChildProcess,
+  program: string,
+  errors: Promise<void>,
+): void {
   child.on('error', (error) => {
     channel.stderr.write(`cannot start ${program}: ${error.message}\n`)
     channel.exit(127)
@@ -43,5 +65,5 @@ function reportEnd(channel: ServerChannel, child: ChildProcess, program: string)
     if (code !== null) channel.exit(code)
     else if (signal !== null) channel.exit(signal.slice('SIG'.length), false, '')
   })
-  child.on('close', () => channel.end())
+  child.on('close', () => void errors.then(() => channel.end()))
 }
