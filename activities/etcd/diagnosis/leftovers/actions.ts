@@ -82,7 +82,7 @@ export const leftoversRemove = defineAction({
   name: 'etcd.leftovers.remove',
   title: 'remove leftovers from the hosts',
   doc: 'Removes leftovers reported by etcd.leftovers.list. Rechecks each one and skips any that is no longer removable. Never removes anything that an active run may need or that may be the last copy of some writes. Only removes files whose names match the names that runs generate.',
-  effect: 'change',
+  effect: 'destroy',
   needs: ['host'],
   subject: ['cluster'],
   input: choice.extend({
