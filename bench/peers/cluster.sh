@@ -165,8 +165,15 @@ check_snapshot() {
   echo "[ \$(head -c -32 $1 | openssl dgst -sha256 -r | cut -c -64) = \$(tail -c 32 $1 | od -An -v -tx1 | tr -d ' \\n') ]"
 }
 
-# proven_backup HOST FILE: saves the snapshot on that host, checks it, and notes what a restore must bring back.
+# proven_backup HOST FILE: saves the snapshot on that host, checks it, and notes what a restore must bring back. A second
+# copy goes to a spare, as in Quorate's backup without a destination.
 proven_backup() {
+  save_proven "$@"
+  on "$1" "rsync -W --rsync-path='sudo nice ionice -c 2 -n 7 rsync --fsync' $2 h5:$2"
+  on h5 "$(check_snapshot "$2")"
+}
+
+save_proven() {
   on "$1" "$even
     set -e
     PATH=/opt/etcd/current:\$PATH

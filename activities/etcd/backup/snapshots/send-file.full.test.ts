@@ -1,13 +1,15 @@
 import { createHash } from 'node:crypto'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { type HostsFixture, launchHosts } from '../../../../lab/ssh-host/fixture.ts'
-import { createHosts, type Hosts } from '../../../host/ssh/hosts.ts'
+import { createHosts, type Hosts, SshHost } from '../../../host/ssh/hosts.ts'
 import { decryptWith, encryptedTo } from './age.ts'
 import { hostFiles } from './files.ts'
+import type { ActionContext } from '../../../engine/action/action.ts'
+import { sendBetweenHosts } from './send-direct.ts'
 import { sendFile, type Sending } from './send-file.ts'
 
 let lab: HostsFixture
@@ -93,4 +95,30 @@ test('invalid recipients and identities are reported', async () => {
   await expect(decryptWith(join(root, 'nowhere'))).rejects.toThrow(/Could not read .*nowhere: ENOENT/)
   writeFileSync(join(root, 'empty'), '# nothing\n')
   await expect(decryptWith(join(root, 'empty'))).rejects.toThrow(/contains no age identity/)
+})
+
+const sendDirectly = (directory: string, expected: string) => {
+  const context = { run: { key: directory }, step: 'step', signal, progress() {} } as unknown as ActionContext
+  const file = { sizeBytes: bytes.length, sha256: expected }
+  const from = { host: hosts.host('a'), path: join(root, 'source') }
+  const to = { host: hosts.host('b'), path: join(root, directory, 'backup') }
+  return sendBetweenHosts(context, { cluster: 'demo', from, file, bytesPerSecond: 0 }, to)
+}
+
+test('a file goes from host to host without the worker, and replaces what an interrupted attempt left', async () => {
+  const relayed = jest.spyOn(SshHost.prototype, 'receiveFrom')
+  for (const directory of [root, join(root, 'direct')]) {
+    mkdirSync(join(directory, '.demo.transit'), { recursive: true })
+    writeFileSync(join(directory, '.demo.transit', 'older'), 'x')
+  }
+  expect(await sendDirectly('direct', sha256(bytes))).toBe(true)
+  expect(readFileSync(join(root, 'direct', 'backup')).equals(bytes)).toBe(true)
+  expect(readdirSync(join(root, 'direct'))).toEqual(['backup'])
+  expect(readdirSync(root)).not.toContain('.demo.transit')
+  expect(relayed).not.toHaveBeenCalled()
+})
+
+test('a file that has changed on its host does not arrive directly', async () => {
+  await expect(sendDirectly('changed', sha256(Buffer.from('other')))).rejects.toThrow(/still differs/)
+  expect(readdirSync(join(root, 'changed'))).toEqual([])
 })

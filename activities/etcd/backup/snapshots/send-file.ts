@@ -11,7 +11,7 @@ import { digestFunction, durableFunctions, evenFunctions } from '../../../host/f
 import type { BucketFiles, ReadableFiles } from './files.ts'
 import { streamOf } from './unpack.ts'
 
-interface FileOnHost {
+export interface FileOnHost {
   readonly host: RemoteHost
   readonly path: string
 }

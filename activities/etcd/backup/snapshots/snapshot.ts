@@ -13,7 +13,7 @@ import { hashAt } from '../../access/client/hash-at.ts'
 import { findEtcdctlAccess } from './etcdctl-access.ts'
 import { ownDirectory } from './destinations.ts'
 import { durableFunctions, evenFunctions, plainName } from '../../../host/files/shell-functions.ts'
-import { shellScript } from '../../../common/shell-script.ts'
+import { inShell, shellScript } from '../../../common/shell-script.ts'
 import { authStateIn, readAuthState } from '../../access/database/auth-state.ts'
 import { hex32, lineOf, snapshotFacts } from '../../access/database/snapshot-script.ts'
 import { pipeTo } from '../../../host/ssh/streams.ts'
@@ -185,10 +185,15 @@ export async function forgetLeftovers(context: ActionContext, cluster: Cluster, 
   await Promise.all(
     [...new Set(hosts)].map(async (name) => {
       const host = context.host(name)
-      const argv = ['sh', '-c', leftoversScript, 'leftovers', ownDirectory(host), plainName(cluster.name)]
+      const each = (verb: string) =>
+        inShell('leftovers', leftoversScript, ownDirectory(host), plainName(cluster.name), verb)
       const removed = withinTime(
         { ms: 15_000, signal: context.signal },
-        (signal) => host.job(jobKey(context, 'leftovers'), { argv }, { signal }),
+        async (signal) => {
+          const found = host.exec({ argv: each('echo'), reads: true, privileged: true, timeoutMs: 15_000 })
+          if ((await found).stdout !== '')
+            await host.job(jobKey(context, 'leftovers'), { argv: each('remove_entry') }, { signal })
+        },
         () => new ActionError(`${name} did not remove leftover snapshots within 15 s.`),
       )
       await removed.catch(() => undefined)
@@ -196,12 +201,13 @@ export async function forgetLeftovers(context: ActionContext, cluster: Cluster, 
   )
 }
 
-/** Arguments: directory, prefix. A step's tag is ten characters long. */
+/** Arguments: directory, prefix, the command for each leftover. A step's tag is ten characters long. */
 const leftoversScript = String.raw`${durableFunctions}
 cd -- "$1" 2>/dev/null || exit 0
 for file in "$2"-??????????.unverified "$2"-??????????.unverified.part "$2"-??????????.received "$2"-r????????????-??????????.db; do
-  [ ! -f "$file" ] || [ -f "$file.json" ] || remove_entry "$file"
+  [ ! -f "$file" ] || [ -f "$file.json" ] || "$3" "$file"
 done
+[ ! -d ".$2.transit" ] || "$3" ".$2.transit"
 `
 
 const script = shellScript('etcd/backup/snapshots/take-snapshot.sh')

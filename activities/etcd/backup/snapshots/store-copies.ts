@@ -8,6 +8,7 @@ import { durableFunctions, plainName } from '../../../host/files/shell-functions
 import type { Transform } from './age.ts'
 import { hostFiles, pathIn } from './files.ts'
 import type { BackupManifest } from './manifest.ts'
+import { directFromBytes, sendBetweenHosts } from './send-direct.ts'
 import { sendFile, type Sending, type SentFile, uploadToBucket } from './send-file.ts'
 import type { TakenSnapshot } from './snapshot.ts'
 import { copyTimelines } from './repository.ts'
@@ -19,6 +20,8 @@ import { type ExportMarker, timelineOfExport } from './exported.ts'
 export interface CopyTarget extends BackupLocation {
   /** Throws `ActionError` if the copy must not be written for lack of space. */
   readonly requireRoom?: () => Promise<void>
+  /** True for a host of the cluster. Other hosts are never given a key with which a member's host could log in. */
+  readonly allowsDirect?: boolean
 }
 
 export interface Storing {
@@ -68,7 +71,7 @@ export async function storeCopies(context: ActionContext, places: readonly CopyT
   const sequence = 1 + Math.max(0, ...known.map(({ manifest }) => manifest.sequence))
   const shared = known.find(isThis)?.manifest ?? { ...facts, sequence, file }
   const ends = await Promise.allSettled(
-    places.map(async ({ requireRoom, ...place }, at): Promise<Backup> => {
+    places.map(async ({ requireRoom, allowsDirect = false, ...place }, at): Promise<Backup> => {
       const { backups = [], silent = [], unknown = [] } = looks[at] ?? {}
       // Trying an unreachable destination would only cost another timeout.
       if (silent.length > 0 && places.length > 1) throw new ActionError(unknown.join(' '))
@@ -77,7 +80,7 @@ export async function storeCopies(context: ActionContext, places: readonly CopyT
       // Write the timelines first, so that each destination on its own shows which cluster its backups belong to.
       await copyTimelines(context, place, timelines, found)
       if (earlier) return earlier
-      const { sizeBytes, sha256 } = await storeFile(context, { ...place, path }, storing)
+      const { sizeBytes, sha256 } = await storeFile(context, { ...place, path, allowsDirect }, storing)
       const manifest = { ...shared, storedBytes: sizeBytes, storedSha256: sha256 }
       const copy = { host: place.host, path, manifest, present: true }
       await storeManifest(context, copy)
@@ -107,10 +110,15 @@ function timelinesOf(records: readonly TimelineRecord[], facts: Storing['facts']
 
 export async function storeFile(
   context: ActionContext,
-  { host, directory, path }: BackupLocation & { readonly path: string },
+  { host, directory, path, allowsDirect }: CopyTarget & { readonly path: string },
   { from, taken, encrypt, facts, bytesPerSecond }: Storing,
 ): Promise<SentFile> {
   if (host === from && path === taken.path) return taken
+  if (allowsDirect && !encrypt && taken.sizeBytes >= directFromBytes) {
+    const source = { host: context.host(from), path: taken.path }
+    const direct = { cluster: facts.cluster, from: source, file: taken, bytesPerSecond }
+    if (await sendBetweenHosts(context, direct, { host: context.host(host), path })) return taken
+  }
   const { signal } = context
   const sending: Sending = {
     from: { files: hostFiles(context.host(from), signal), path: taken.path },

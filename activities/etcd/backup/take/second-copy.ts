@@ -95,13 +95,17 @@ export async function* secondTargets(
   thinning: Thinning,
 ): AsyncIterable<CopyTarget> {
   const full: BackupLocation[] = []
+  const second = (place: BackupLocation, fits: (demand: SpaceDemand) => Promise<Answer>) => ({
+    ...targetAt(place, size, fits),
+    allowsDirect: !isNoHost(place.host),
+  })
   for await (const place of locations)
-    yield targetAt(place, size, async (demand) => {
+    yield second(place, async (demand) => {
       const room = await hasBackupRoom(scope, demand)
       if (room.is === 'no') full.push(place)
       return room
     })
-  for (const place of full) yield targetAt(place, size, (demand) => thinning.makeRoom(demand))
+  for (const place of full) yield second(place, (demand) => thinning.makeRoom(demand))
 }
 
 export const onlyOneCopy = (host: string, reasons: readonly string[]): string =>

@@ -10,7 +10,6 @@ import { readableAt } from '../../backup/snapshots/files.ts'
 import { asSnapshot, openSnapshot } from '../../backup/snapshots/unpack.ts'
 import { sendFile } from '../../backup/snapshots/send-file.ts'
 import {
-  digestFunction,
   durableFunctions,
   evenFunctions,
   plainName,
@@ -21,6 +20,7 @@ import { backupView } from '../../backup/snapshots/view.ts'
 import { allOf, yes } from '../../../common/answer.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
 import { hasRoom, measureSize } from '../../../host/inspect/room.ts'
+import { digestOf } from '../../../host/inspect/digest.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { waitForAll } from '../../../common/on-every-host.ts'
@@ -31,7 +31,7 @@ import { noteSent, readSent, survivorSnapshot, editedDirectory } from './receive
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-stage.ts'
 import { checkAsPrecondition } from '../../../common/answer-of.ts'
-import { askScript, succeeds } from '../../access/host/ask.ts'
+import { succeeds } from '../../access/host/ask.ts'
 import { revokeKeyFor } from '../../../host/copy/copy-key.ts'
 import type { EtcdLayout } from '../../../../dsl/etcd/layout.ts'
 import { receivedDirectory } from '../../access/host/places.ts'
@@ -315,12 +315,4 @@ export async function discard(
   const copies = [own, `${own}.scratch`, `${own}.sent`, `${edited}.sent`, edited, former, ...others]
   const argv = layout ? discardArgv(context, layout, copies) : removeArgv(...copies)
   await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
-}
-
-/** Returns the SHA-256 of a file. Throws `ActionError` if the file does not exist. */
-async function digestOf(host: RemoteHost, path: string): Promise<string> {
-  const script = `${digestFunction}\n[ -f "$1" ] || { echo 'no such file' >&2; exit 1; }\ndigest <"$1"`
-  const { code, stdout, stderr } = await askScript(host, script, [path], { timeoutMs: 30 * 60_000 })
-  if (code === 0) return stdout.trim()
-  throw new ActionError(`${path} on ${host.name} cannot be read: ${stderr.trim()}.`)
 }
