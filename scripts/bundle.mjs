@@ -15,7 +15,7 @@ const { catalogue } = await import('../dist/activities/catalogue.js')
 writeFileSync(join(dist, 'catalogue.json'), JSON.stringify([...catalogue.values()]))
 const { builtLibraryFile } = await import('../dist/worker/runbooks/built-library.js')
 const { buildLibrary } = await import('../dist/worker/runbooks/compiled-once.js')
-writeFileSync(builtLibraryFile(), JSON.stringify(await buildLibrary(catalogue)))
+writeFileSync(builtLibraryFile(), await buildLibrary(catalogue))
 
 /** The command bundles these dependencies too, because most commands need them. */
 const inCommand = [
@@ -38,14 +38,17 @@ const withMain = [
   'dsl/program/consequence.js',
 ]
 
+/** esbuild can drop unused parts of `* as z`, but not of `{ z }`. */
+const withPartsOfZod = (path) =>
+  readFileSync(path, 'utf8').replace("import { z } from 'zod'", "import * as z from 'zod'")
+
 const commandParts = {
   name: 'command-parts',
   setup({ onLoad, onResolve }) {
     onResolve({ filter: /\/worker\/main\.js$/ }, () => ({ path: '../service/main.js', external: true }))
     onLoad({ filter: /\.js$/ }, ({ path }) => {
       if (!path.startsWith(dist)) return undefined
-      // esbuild can drop unused parts of `* as z`, but not of `{ z }`.
-      const text = readFileSync(path, 'utf8').replace("import { z } from 'zod'", "import * as z from 'zod'")
+      const text = withPartsOfZod(path)
       // esbuild puts modules into one file if the same parts of the command need them. Here every part needs `main`, so
       // all that `--help` loads is in one file.
       const added = path === main ? withMain.map((module) => join(dist, module)) : [main]
@@ -62,6 +65,10 @@ const shared = {
   target: 'node20.19',
   logLevel: 'warning',
   metafile: true,
+  minifySyntax: true,
+  // Names stay and lines are short, so that a stack trace can still be read.
+  minifyWhitespace: true,
+  lineLimit: 160,
   external: Object.keys(dependencies),
   // Bundled CommonJS packages load Node's own modules with `require`.
   banner: {
@@ -69,17 +76,14 @@ const shared = {
   },
 }
 
-/**
- * Temporal's SDK imports webpack, which loads its parts when they are used. They never are, because the workflows are
- * bundled here.
- */
-const withoutWebpackParts = {
-  name: 'without-webpack-parts',
-  setup({ onResolve }) {
-    onResolve({ filter: /./ }, ({ path, importer }) =>
-      importer.endsWith(join('webpack', 'lib', 'index.js')) && !path.endsWith('/memoize')
-        ? { path, external: true }
-        : undefined,
+/** Temporal's SDK loads webpack and a file system in memory, although the workflows are already bundled. */
+const withoutBundler = {
+  name: 'without-bundler',
+  setup({ onLoad, onResolve }) {
+    onResolve({ filter: /^(webpack|memfs|unionfs)$/ }, ({ path }) => ({ path, namespace: 'unused' }))
+    onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: '' }))
+    onLoad({ filter: /\.js$/ }, ({ path }) =>
+      path.startsWith(dist) ? { contents: withPartsOfZod(path) } : undefined,
     )
   },
 }
@@ -91,10 +95,6 @@ const built = await Promise.all([
     entryPoints: [main],
     outdir: 'dist/command',
     splitting: true,
-    minifySyntax: true,
-    // Names stay and lines are short, so that a stack trace can still be read.
-    minifyWhitespace: true,
-    lineLimit: 160,
     // This build of yaml has ES modules, so esbuild can drop unused code. The build for Node is CommonJS.
     alias: { yaml: './node_modules/yaml/browser/index.js' },
     external: shared.external.filter((name) => !inCommand.includes(name)),
@@ -110,7 +110,8 @@ const built = await Promise.all([
       'workflow-log-interceptor': `${sdk}/workflow-log-interceptor.js`,
     },
     outdir: 'dist',
-    plugins: [withoutWebpackParts],
+    external: shared.external.filter((name) => name !== 'zod' && name !== 'yaml'),
+    plugins: [withoutBundler],
   }),
 ])
 

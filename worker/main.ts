@@ -1,5 +1,6 @@
 import { once, setMaxListeners } from 'node:events'
 import { constants } from 'node:os'
+import { json } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { InputError } from '../activities/common/failure.ts'
 import { useProxies } from '../activities/common/http/dispatcher.ts'
@@ -89,5 +90,15 @@ function exitCodeOf(error: unknown): number {
 const breakGlassWarning = (reason: string): string =>
   `QUORATE_AUDIT_BREAK_GLASS IS SET (${reason}): if the audit log cannot be written, runs continue WITHOUT it. The worker buffers their events and records them later, along with this reason. Unset the variable as soon as the audit log is available again.`
 
+/** A command that starts local servers sends the worker's environment once Temporal is running. */
+async function replaceEnvironment(): Promise<void> {
+  const variables = await json(process.stdin)
+  for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name)
+  Object.assign(process.env, variables)
+}
+
 // All connections are closed by now, but a socket to a powered-off host could block the exit for minutes.
-if (process.argv[1] === fileURLToPath(import.meta.url)) process.exit(await runWorker())
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  if (process.argv[2] === '--settings-on-stdin') await replaceEnvironment()
+  process.exit(await runWorker())
+}

@@ -1,5 +1,4 @@
 import type { Archive } from './archive.ts'
-import { openPostgresStore } from './postgres.ts'
 import { openSqliteStore } from './sqlite.ts'
 
 export const isPostgres = (place: string): boolean => /^postgres(ql)?:/.test(place)
@@ -9,5 +8,6 @@ export async function openStore(
   place: string,
   options: { readonly readOnly?: boolean } = {},
 ): Promise<Archive> {
-  return isPostgres(place) ? openPostgresStore(place, options) : openSqliteStore(place, options)
+  if (!isPostgres(place)) return openSqliteStore(place, options)
+  return (await import('./postgres.ts')).openPostgresStore(place, options)
 }

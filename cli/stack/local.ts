@@ -138,7 +138,16 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
   const binary = await rejectOnAbort(createBinaryFinder({ onProgress: say }).temporal(), signal)
   if (!local.isDefault) say(`Starting Temporal on this machine. Its files are in ${directory}.`)
   const id = `local-${createHash('sha256').update(directory).digest('hex').slice(0, 12)}`
-  const servers = await startServers({ directory, id, binary, runs: 'all', hosts: 'real', environment, say })
+  const servers = await startServers({
+    directory,
+    id,
+    binary,
+    runs: 'all',
+    hosts: 'real',
+    expectsWorker: purpose !== 'lists',
+    environment,
+    say,
+  })
   let connection: TemporalConnection | undefined
   let withdraw = (): void => undefined
   try {

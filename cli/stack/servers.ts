@@ -16,6 +16,8 @@ import type { Up } from '../home.ts'
 import { installedTrust, type AuditTrust } from '../trust.ts'
 import { prepareKeptRuns, reservePagePorts } from './runs.ts'
 import {
+  launchWorker,
+  type LoadingWorker,
   READY_WITHIN_MS,
   startWorkerProcess,
   type WorkerOptions,
@@ -35,6 +37,8 @@ export interface ServersOptions {
   readonly runs: 'none' | 'ended' | 'all'
   /** For real hosts, every site requires the token. In a lab, only the console does. */
   readonly hosts: 'real' | 'lab'
+  /** True if a worker will probably be started, so that its process can be launched at once. */
+  readonly expectsWorker?: boolean
   /** The settings of the user who logs in with the token. */
   readonly environment: NodeJS.ProcessEnv
   readonly say: (line: string) => void
@@ -66,9 +70,11 @@ export async function startServers({ directory, id, binary, runs, hosts, say, ..
   const [uiPort = 0, sitePort = 0, consolePort = 0] = pages.ports
   const started: Partial<Record<'temporal' | 'ui' | 'watch' | 'site' | 'console', Stoppable>> = {}
   let worker: WorkerProcess | undefined
+  let loading: LoadingWorker | undefined
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> =>
     (stopped ??= (async () => {
+      if (loading && !worker) await endMarked(marks.worker)
       // Stop the worker first, so that it does not log errors about the other servers.
       await Promise.all([worker?.stop(), started.watch?.stop(), started.console?.stop()])
       await Promise.all([started.site?.stop(), started.ui?.stop()])
@@ -81,6 +87,8 @@ export async function startServers({ directory, id, binary, runs, hosts, say, ..
     if (runs === 'none') rmSync(database, { recursive: true, force: true })
     if (runs !== 'all') rmSync(join(directory, 'worker.log'), { force: true })
     makeDirectory(database)
+    if (user.expectsWorker)
+      loading = launchWorker({ directory, mark: marks.worker, environment: user.environment })
     const program = {
       binary: binary.path,
       environment: markEnvironment(marks.temporal),
@@ -131,6 +139,7 @@ export async function startServers({ directory, id, binary, runs, hosts, say, ..
           directory,
           address: temporal.address,
           mark: marks.worker,
+          loading,
           environment: {
             QUORATE_AUDIT_URL: site.url,
             ...environment,

@@ -18,6 +18,8 @@ export interface WorkerOptions {
   readonly environment: NodeJS.ProcessEnv
   readonly say: (line: string) => void
   readonly signal: AbortSignal
+  /** The process for the first start, if it has been launched in advance. */
+  readonly loading?: LoadingWorker | undefined
 }
 
 /**
@@ -30,15 +32,17 @@ export async function startWorkerProcess(options: WorkerOptions) {
   let stopping = false
   let ended: string | undefined
   let child: ChildProcess | undefined
-  const start = (): void => {
-    if (stopping) return
+  const start = (loading: LoadingWorker): void => {
     ended = undefined
-    child = launch(options, (how) => {
-      ended = how
-      if (stopping || !ready) return
-      options.say(`The worker exited (${how}). Restarting it.`)
-      setTimeout(start, RESTART_AFTER_MS)
-    })
+    child = loading.child
+    loading.begin(options)
+    void loading.ended.then(restart)
+  }
+  const restart = (how: string): void => {
+    ended = how
+    if (stopping || !ready) return
+    options.say(`The worker exited (${how}). Restarting it.`)
+    setTimeout(() => stopping || start(launchWorker(options)), RESTART_AFTER_MS)
   }
   let ready = false
   /**
@@ -56,10 +60,10 @@ export async function startWorkerProcess(options: WorkerOptions) {
   }
   try {
     options.signal.throwIfAborted()
-    const earlierBytes = statSync(logFile(options), { throwIfNoEntry: false })?.size
-    start()
+    const first = options.loading ?? launchWorker(options)
+    start(first)
     await withServer(options.address, (connection) =>
-      untilReady(options, connection, () => ended, earlierBytes),
+      untilReady(options, connection, () => ended, first.earlierBytes),
     )
     ready = true
     return { stop }
@@ -96,33 +100,49 @@ const GRACE_MS = 5_000
 export const READY_WITHIN_MS = 600_000
 const SLOW_AFTER_MS = 30_000
 
-const logFile = ({ directory }: WorkerOptions): string => join(directory, 'worker.log')
+const logFile = ({ directory }: Pick<WorkerOptions, 'directory'>): string => join(directory, 'worker.log')
 
-function launch(options: WorkerOptions, onEnd: (how: string) => void): ChildProcess {
-  const { directory, address, inventory, mark, environment } = options
+/** A worker's process that has no settings yet. It loads its code meanwhile, which takes as long as Temporal's start. */
+export type LoadingWorker = ReturnType<typeof launchWorker>
+
+export function launchWorker(options: Pick<WorkerOptions, 'directory' | 'mark' | 'environment'>) {
+  const { directory, mark } = options
   mkdirSync(directory, { recursive: true })
+  const earlierBytes = statSync(logFile(options), { throwIfNoEntry: false })?.size
   const log = openSync(logFile(options), 'a')
-  const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'service', 'main.js')], {
-    detached: true,
-    stdio: ['ignore', log, log],
-    env: {
-      ...onlyServer(environment, address),
-      QUORATE_INVENTORY: inventory,
-      QUORATE_HOME: directory,
-      QUORATE_STATE: directory,
-      ...markEnvironment(mark),
+  const child = spawn(
+    process.execPath,
+    [join(packageRoot(), 'dist', 'service', 'main.js'), '--settings-on-stdin'],
+    {
+      detached: true,
+      stdio: ['pipe', log, log],
+      env: { ...options.environment, ...markEnvironment(mark) },
     },
-  })
+  )
   closeSync(log)
   child.unref()
+  // `ended` reports a process that exits before it has read its settings.
+  child.stdin?.on('error', () => undefined)
   const callOff = child.pid === undefined ? () => undefined : endWithParent(child.pid)
-  writeFileSync(join(directory, 'worker.pid'), `${child.pid ?? ''}\n`)
-  child.once('error', ({ message }) => onEnd(message))
-  child.once('exit', (code, signal) => {
-    callOff()
-    onEnd(`exit status ${code ?? signal}`)
+  const ended = new Promise<string>((resolve) => {
+    child.once('error', ({ message }) => resolve(message))
+    child.once('exit', (code, signal) => {
+      callOff()
+      resolve(`exit status ${code ?? signal}`)
+    })
   })
-  return child
+  return {
+    child,
+    ended,
+    earlierBytes,
+    begin({ address, inventory, environment }: WorkerOptions): void {
+      writeFileSync(join(directory, 'worker.pid'), `${child.pid ?? ''}\n`)
+      const own = { QUORATE_INVENTORY: inventory, QUORATE_HOME: directory, QUORATE_STATE: directory }
+      child.stdin?.end(
+        JSON.stringify({ ...onlyServer(environment, address), ...own, ...markEnvironment(mark) }),
+      )
+    },
+  }
 }
 
 async function untilReady(

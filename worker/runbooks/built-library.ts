@@ -11,15 +11,19 @@ export interface CompiledRunbook {
   readonly hash: string
 }
 
-/** The built-in runbooks as the build compiled them. Compiling them all takes several seconds. */
-export interface BuiltLibrary {
+/**
+ * The first line of the file in which the build stores the compiled built-in runbooks. Compiling them all takes several
+ * seconds. Each has a line of its own, because most commands need only one.
+ */
+export interface LibraryHead {
   /** The runbooks and parts that were compiled, and the digest of their texts. */
   readonly names: readonly string[]
   readonly digest: string
-  readonly compiled: readonly CompiledRunbook[]
+  /** The runbooks on the following lines. */
+  readonly runbooks: readonly string[]
 }
 
-export const builtLibraryFile = (): string => join(packageRoot(), 'dist', 'library.json')
+export const builtLibraryFile = (): string => join(packageRoot(), 'dist', 'library.jsonl')
 
 export const digestOfTexts = (texts: Iterable<string>): string =>
   createHash('sha256')
@@ -27,19 +31,25 @@ export const digestOfTexts = (texts: Iterable<string>): string =>
     .digest('hex')
 
 /**
- * Returns the built runbooks by name. `textsOf` returns the current texts of the named files. There are none if a
- * built-in file has been edited, or if a custom one has the same name.
+ * Returns a function that finds a built runbook. `textsOf` returns the current texts of the named files. There are none
+ * if a built-in file has been edited, or if a custom one has the same name.
  */
 export function readBuiltLibrary(
   textsOf: (names: readonly string[]) => Iterable<string>,
   catalogue: Catalogue,
-): Map<string, CompiledRunbook> {
-  if (!existsSync(builtLibraryFile())) return new Map()
-  const { names, digest, compiled }: BuiltLibrary = JSON.parse(readFileSync(builtLibraryFile(), 'utf8'))
-  if (digestOfTexts(textsOf(names)) !== digest) return new Map()
-  return new Map(
-    compiled
-      .filter(({ program }) => Object.keys(program.actions).every((name) => catalogue.has(name)))
-      .map((one) => [one.program.name, one]),
-  )
+): (name: string) => CompiledRunbook | undefined {
+  if (!existsSync(builtLibraryFile())) return () => undefined
+  const [head, ...lines] = linesOf(readFileSync(builtLibraryFile()))
+  const { names, digest, runbooks }: LibraryHead = JSON.parse(String(head))
+  if (digestOfTexts(textsOf(names)) !== digest) return () => undefined
+  return (name) => {
+    const line = lines[runbooks.indexOf(name)]
+    const built: CompiledRunbook | undefined = line && JSON.parse(String(line))
+    return built && Object.keys(built.program.actions).every((one) => catalogue.has(one)) ? built : undefined
+  }
+}
+
+function* linesOf(bytes: Buffer): Generator<Buffer> {
+  for (let start = 0, end = bytes.indexOf('\n'); end >= 0; start = end + 1, end = bytes.indexOf('\n', start))
+    yield bytes.subarray(start, end)
 }

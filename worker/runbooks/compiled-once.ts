@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { digestOf } from '../../audit/record/chain.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
-import { type BuiltLibrary, type CompiledRunbook, digestOfTexts } from './built-library.ts'
+import { type CompiledRunbook, digestOfTexts, type LibraryHead } from './built-library.ts'
 import {
   builtFor,
   isRunbook,
@@ -12,13 +12,17 @@ import {
   textsOf,
 } from './runbooks.ts'
 
-export async function buildLibrary(catalogue: Catalogue): Promise<BuiltLibrary> {
+/** Returns the text of `builtLibraryFile`. */
+export async function buildLibrary(catalogue: Catalogue): Promise<string> {
   const sources = await readRunbooks([ownRunbooks()])
-  return {
+  const runbooks = sources.filter(isRunbook).map(({ name }) => name)
+  const head: LibraryHead = {
     names: sources.map(({ name }) => name),
     digest: digestOfTexts(textsOf(sources).values()),
-    compiled: sources.filter(isRunbook).map(({ name }) => compile(name, sources, catalogue)),
+    runbooks,
   }
+  const lines = [head, ...runbooks.map((name) => compile(name, sources, catalogue))]
+  return lines.map((line) => `${JSON.stringify(line)}\n`).join('')
 }
 
 /** Caches the most recently read runbooks and their compiled programs. They rarely change between runs. */
@@ -26,6 +30,7 @@ let last:
   | {
       readonly sources: readonly RunbookOnDisk[]
       readonly catalogue: Catalogue
+      readonly built: ReturnType<typeof builtFor>
       readonly compiled: Map<string, CompiledRunbook>
     }
   | undefined
@@ -37,8 +42,8 @@ export function compiledOnce(
   catalogue: Catalogue,
 ): CompiledRunbook {
   if (last?.catalogue !== catalogue || !isDeepStrictEqual(last.sources, sources))
-    last = { sources, catalogue, compiled: builtFor(sources, catalogue) }
-  const compiled = last.compiled.get(name) ?? compile(name, last.sources, catalogue)
+    last = { sources, catalogue, built: builtFor(sources, catalogue), compiled: new Map() }
+  const compiled = last.compiled.get(name) ?? last.built(name) ?? compile(name, last.sources, catalogue)
   last.compiled.set(name, compiled)
   return compiled
 }

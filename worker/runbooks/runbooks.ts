@@ -118,7 +118,7 @@ export function compilerOf(sources: readonly RunbookOnDisk[], catalogue: Catalog
   const library = libraryOf(sources)
   let built: ReturnType<typeof builtFor> | undefined
   return (source: RunbookOnDisk): RunbookFound => {
-    const known = source.builtIn && (built ??= builtFor(sources, catalogue)).get(source.name)
+    const known = source.builtIn && (built ??= builtFor(sources, catalogue))(source.name)
     return known && known.warnings.length === 0
       ? { ...source, compiled: { ok: true, value: known.program } }
       : compiled(source, catalogue, library)

@@ -365,6 +365,10 @@ export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> ext
 const readRetry: RetrySpec = { attempts: 3, intervalMs: 500, backoff: 2 }
 const effectRetry: RetrySpec = { attempts: 1, intervalMs: 1000, backoff: 2 }
 
+// Converting the schemas of all actions would add a tenth to a worker's start, and most are never needed.
+const inputSchemaOf = cached((input: z.ZodObject) => z.toJSONSchema(input, { io: 'input' }) as JsonSchema)
+const outputSchemaOf = cached((output: z.ZodObject) => z.toJSONSchema(output) as JsonSchema)
+
 /** Defines an action. Its types, documentation and input validation are all derived from the two schemas. */
 export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
   definition: Definition<In, Out>,
@@ -379,8 +383,12 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     ...defined({ service, complete, typedByStep, names, unattended, establishes, recovery, mayDisrupt }),
     ...defined({ needsNoMajority, replaces, backsUp, appliesTo }),
     ...(definition.harm && { declaresHarm: true as const }),
-    input: z.toJSONSchema(input, { io: 'input' }) as JsonSchema,
-    output: z.toJSONSchema(output) as JsonSchema,
+    get input() {
+      return inputSchemaOf(input)
+    },
+    get output() {
+      return outputSchemaOf(output)
+    },
     timeoutMs: definition.timeoutMs ?? 60_000,
     retry: definition.retry ?? (effect === 'read' ? readRetry : effectRetry),
     // If the step declares the output type, the step also defines what the action does.
@@ -395,7 +403,15 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
 }
 
 /** Marks an action as a building block of the library. See `ActionSpec.internal`. */
-export const asInternal = (action: Action): Action => Object.freeze({ ...action, internal: true })
+export function asInternal(action: Action): Action {
+  // Spreading the action would convert its schemas.
+  const properties = {
+    ...Object.getOwnPropertyDescriptors(action),
+    internal: { value: true, enumerable: true },
+  }
+  const copy: Action = Object.create(Object.prototype, properties)
+  return Object.freeze(copy)
+}
 
 function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
   definition: Definition<In, Out>,
