@@ -34,7 +34,7 @@ async function perform(action: Action, input: object, step = `step-${(steps += 1
   const context = contextFor(step) as never
   const found = await prepared.probe?.(context)
   if (found !== undefined) return found
-  await requirePreconditions(prepared, context)
+  await requirePreconditions(prepared, () => context)
   return prepared.run(context)
 }
 

@@ -197,7 +197,9 @@ test.each<[name: string, input: object, precondition: string]>([
 ])('a change with %s is refused before anything is sent', async (_name, input, precondition) => {
   const before = seen.length
   const prepared = httpRequestChange.prepare({ url: base(), ...input })
-  await expect(requirePreconditions(prepared, context as never)).rejects.toMatchObject({ code: precondition })
+  await expect(requirePreconditions(prepared, () => context as never)).rejects.toMatchObject({
+    code: precondition,
+  })
   expect(seen).toHaveLength(before)
 })
 

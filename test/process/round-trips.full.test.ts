@@ -9,7 +9,7 @@ import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { eventually } from '../support/until.ts'
 import { campaignTest } from '../support/breadth.ts'
 
-// Each command is a round trip to a host and starts a process there. Commands that can be repeated reuse an open shell;
+// Each command is a round trip to a host and starts a process there. Jobs and commands that can be repeated use an open shell;
 // all others open a session. The processes that a script starts are not counted, because polling makes them vary.
 
 const commands = jest.spyOn(Connection.prototype, 'run')
@@ -34,19 +34,21 @@ test.each([
   ['service.status', { host: 'h1' }, 4, 0],
   // The backup also queries each member's host for its timelines, and writes the first timeline to it.
   // For the second copy, it asks each host which machine it is, and sends the snapshot to a spare.
-  ['etcd.backup', {}, 16, 15],
-  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 20, 4],
-  ['service.restart', { host: 'h1' }, 9, 1],
-  ['service.stop', { host: 'h1' }, 17, 1],
-  ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 30, 1],
-  ['service.disable', { host: 'h1' }, 1, 1],
-  ['service.enable', { host: 'h1' }, 1, 1],
-  ['service.start', { host: 'h1' }, 12, 1],
+  ['etcd.backup', {}, 22, 9],
+  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 20, 3],
+  ['service.restart', { host: 'h1' }, 9, 0],
+  ['service.stop', { host: 'h1' }, 17, 0],
+  ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 30, 0],
+  ['service.disable', { host: 'h1' }, 2, 0],
+  ['service.enable', { host: 'h1' }, 2, 0],
+  ['service.start', { host: 'h1' }, 13, 0],
 ])(
   '%s with %j sends at most %d commands to open shells and %d in sessions',
   async (action, input, reads, others) => {
     commands.mockClear()
-    await at.act(action, input)
+    // Which reads a step shares must not depend on the machine's speed.
+    const uptime = jest.spyOn(process, 'uptime').mockReturnValue(0)
+    await at.act(action, input).finally(() => uptime.mockRestore())
     const reading = commands.mock.calls.filter(([, options]) => options?.repeatable === true).length
     expect(reading).toBeLessThanOrEqual(reads)
     expect(commands.mock.calls.length - reading).toBeLessThanOrEqual(others)
@@ -111,8 +113,8 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   test('move', async () => {
     await demote('etcd-3')
     expect(await counts('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })).toEqual([
-      [25, 80, 188, 30],
-      [10, 37, 88, 8, 54],
+      [25, 74, 172, 13],
+      [10, 32, 74, 0, 54],
     ])
   })
 

@@ -112,12 +112,15 @@ export async function countedRun(
   }
   const now = performance.now.bind(performance)
   const clock = jest.spyOn(performance, 'now').mockImplementation(() => now() + hashes * 60_000)
+  // Which reads a step shares must not depend on the machine's speed.
+  const uptime = jest.spyOn(process, 'uptime').mockImplementation(() => hashes * 60)
   const stopIntercepting = RoundTrips.intercept()
   try {
     const end = await interpret(program, initialValues(start, run, new Date().toISOString()), ports)
     return { end, hashes, all: totalOf(all, program), down: totalOf(down, program) }
   } finally {
     clock.mockRestore()
+    uptime.mockRestore()
     stopIntercepting()
   }
 }

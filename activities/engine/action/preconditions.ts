@@ -5,10 +5,10 @@ import type { ActionContext, PreparedAction } from './action.ts'
 /** Evaluates the preconditions of an action. Throws `RefusedError` with the reason for each one that is not met. */
 export async function requirePreconditions(
   { preconditions = [] }: Pick<PreparedAction, 'preconditions'>,
-  context: ActionContext,
+  contextForCheck: () => ActionContext,
 ): Promise<void> {
   const checked = await Promise.allSettled(
-    preconditions.map(async ({ name, check }) => ({ ...(await check(context)), code: name })),
+    preconditions.map(async ({ name, check }) => ({ ...(await check(contextForCheck())), code: name })),
   )
   const answer = allOf(checked.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])))
   if (answer.is !== 'yes') throw new RefusedError(answer.why, { precondition: answer.code ?? '' })

@@ -27,12 +27,13 @@ import { requirePreconditions } from '../action/preconditions.ts'
 import { GateTimeout, pollGate } from '../action/gate.ts'
 import { runGuards, acquireDisruptionLock, requireAvailable } from './guards.ts'
 import { type HeldLocks, requireLocks, withGuardedCluster } from './run-lock.ts'
-import { completeContext, type OwnParts } from './context.ts'
+import { completeContexts, type OwnParts } from './context.ts'
 import { commandObserver } from './observers.ts'
 import { type ActionEnd, recordedCall, type RecordedCall } from './recorded-call.ts'
 import { withinTime } from '../../common/within-time.ts'
 import { observeStanding, targetMember } from './standing.ts'
 import { guardWindow, type WhyClosed } from './windows.ts'
+import { stepReads } from './shared-reads.ts'
 import { workerFiles } from './worker-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { auditOutageCode, auditWaitMs, type Outage, outageIn } from '../../../dsl/util/outage.ts'
@@ -272,9 +273,9 @@ async function runOnce(
   asked: PreparedAction,
   signal: AbortSignal,
 ): Promise<ActionEnd> {
-  const context = await contextFor(execution, signal)
-  const own = withStepLog(execution, context)
-  const found = await asked.probe?.(own)
+  const newContext = await contextsFor(execution, signal)
+  const context = newContext()
+  const found = await asked.probe?.(withStepLog(execution, newContext()))
   const { action, request, attempt } = execution
   if (found !== undefined)
     return { name: 'action.found', output: attempt.isAssessment ? null : asJson(found) }
@@ -285,13 +286,13 @@ async function runOnce(
   await requireLossApproval({ action, prepared, request }, context, attempt.approvals)
   const release = acquireDisruptionLock(context, prepared.disrupts?.cluster)
   try {
-    await requirePreconditions(prepared, context)
+    await requirePreconditions(prepared, newContext)
     const overridden = await runGuards(action, prepared, context, execution.environment)
     const late = await guardWindow({ action, prepared, request }, context, attempt.whyClosed, overridden)
     if (attempt.isAssessment)
       return { name: 'action.done', output: await assess(prepared, context, overridden.length === 0) }
     await recordGuard(execution, prepared, [...overridden, ...late])
-    return { name: 'action.done', output: asJson(await prepared.run(own)) }
+    return { name: 'action.done', output: asJson(await prepared.run(withStepLog(execution, newContext()))) }
   } finally {
     release()
   }
@@ -335,7 +336,7 @@ async function runGate(execution: ActionExecution, prepared: PreparedAction, gat
     const output = await withinTime(
       { ms, signal: attempt.signal },
       async (signal) =>
-        asJson(await prepared.run(withStepLog(execution, await contextFor(execution, signal)))),
+        asJson(await prepared.run(withStepLog(execution, (await contextsFor(execution, signal))()))),
       timedOut(action, ms),
     )
     record.saw(output)
@@ -354,7 +355,8 @@ function timedOut({ name, effect }: Action, ms: number): () => Error {
         )
 }
 
-async function contextFor(execution: ActionExecution, signal: AbortSignal): Promise<ActionContext> {
+/** Returns a function that creates a context for one part of the step. See `stepReads`. */
+async function contextsFor(execution: ActionExecution, signal: AbortSignal): Promise<() => ActionContext> {
   const { request, environment, attempt, action, record, onProgress } = execution
   const { recorder } = record
   const inventory = await environment.inventory()
@@ -407,7 +409,9 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
     ...mergePluginParts(environment.connections.map((one) => one.clients(inventory, recorder))),
   }
   const onCommand = commandObserver(recorder, action)
-  return completeContext(environment, own, { attempt: attempt.id, repeated, signal, onCommand })
+  const create = completeContexts(environment, own, { attempt: attempt.id, repeated, signal, onCommand })
+  const newShare = stepReads(() => record.touched)
+  return () => create(newShare())
 }
 
 /**

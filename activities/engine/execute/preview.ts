@@ -197,7 +197,8 @@ async function runUntilKnown({ prepared, context, record, recovery }: Previewing
     .run(context)
     .catch(async (error: unknown) => {
       // The code assumes that its preconditions are met, so an unmet precondition explains the failure better.
-      if (record.changes.length === 0 && !recovery?.isAwaited) await requirePreconditions(prepared, context)
+      if (record.changes.length === 0 && !recovery?.isAwaited)
+        await requirePreconditions(prepared, () => context)
       throw error
     })
     .then(

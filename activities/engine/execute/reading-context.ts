@@ -11,9 +11,8 @@ import {
   previewHost,
   stopAt,
 } from '../action/preview-context.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { runProgram } from '../../common/run-program.ts'
-import { completeContext, type OwnParts } from './context.ts'
+import { completeContexts, type OwnParts } from './context.ts'
 import { type SharedReads, sharingReads } from './shared-reads.ts'
 
 export interface Reading {
@@ -37,7 +36,6 @@ export async function createReadingContext(
 ): Promise<ActionContext> {
   // Every call to a host or a member adds a listener.
   setMaxListeners(0, signal)
-  const share = reads ? sharingReads(reads) : (host: RemoteHost) => host
   const inventory = await environment.inventory()
   const own: OwnParts = {
     run,
@@ -59,5 +57,6 @@ export async function createReadingContext(
     files: previewFiles(record, environment.shared),
     ...mergePluginParts(environment.connections.map((one) => one.previewClients(inventory, record))),
   }
-  return completeContext(environment, own, { signal }, (host) => share(previewHost(host, record)))
+  const create = completeContexts(environment, own, { signal }, (host) => previewHost(host, record))
+  return create(reads && sharingReads(reads))
 }

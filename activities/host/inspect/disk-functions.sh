@@ -8,7 +8,9 @@
 
 existing() {
   there=$1
-  while [ ! -d "$there" ]; do there=$(dirname "$there"); done
+  while [ ! -d "$there" ]; do
+    case $there in /?*/?*) there=${there%/*} ;; *) there=$(dirname "$there") ;; esac
+  done
   printf '%s\n' "$there"
 }
 disk_of() {

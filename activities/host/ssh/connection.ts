@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { interactiveLoginMs } from '../../../dsl/inventory/timeouts.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, InputError } from '../../common/failure.ts'
-import { asPieces, type OnPrint } from '../../common/output-piece.ts'
+import { asPieces, type OnChunk, type OnPrint } from '../../common/output-piece.ts'
 import type { Route } from './race.ts'
 import { AfterMark } from './after-mark.ts'
 import { longestStdout, OutputTooLong, tailBytes, withCutStdout } from './cut-output.ts'
@@ -12,6 +12,7 @@ import { loginCommandLine, type LoginShell, shellByAnswer, shellQuestion } from 
 import { type SshChannel, ChannelRefused, ConnectionLost, type Login } from './login.ts'
 import { type Dialled, relayArgv, relayOn } from './relay.ts'
 import type { Exited } from './remote-host.ts'
+import type { OpenShell } from './open-shell.ts'
 import { Shells } from './shells.ts'
 import { Slots } from './slots.ts'
 import { describeHost } from './ssh-words.ts'
@@ -29,7 +30,7 @@ export interface SshRunOptions {
   readonly signal?: AbortSignal | undefined
   /** What to do with the command after a timeout or abort. Default `kill`. */
   readonly onStop?: 'kill' | 'leave'
-  /** The command can safely run twice and does not need `onStdout`, so it can use an open shell. */
+  /** The command can safely run twice, so it can use an open shell. */
   readonly repeatable?: boolean
   /** See `RemoteCommand`. */
   readonly keepsEnd?: true | undefined
@@ -43,6 +44,15 @@ export interface SshRunOptions {
 export interface SshResult extends Exited {
   /** The number of bytes truncated from the start of each output stream. Absent if nothing was truncated. */
   readonly lost?: { readonly stdout: number; readonly stderr: number }
+}
+
+type ShellOptions = SshRunOptions & { readonly stdin?: string }
+
+/** A shell can only pass on text. A command that may be too long for the host gets a session, which explains that. */
+function fitsShell(argv: readonly string[], options: SshRunOptions): options is ShellOptions {
+  const { stdin = '' } = options
+  const isShortText = typeof stdin === 'string' && stdin.length <= 65_536 && !/[\0\p{Surrogate}]/u.test(stdin)
+  return isShortText && argv.reduce((bytes, word) => bytes + Buffer.byteLength(word), 0) <= 65_536
 }
 
 /**
@@ -91,7 +101,8 @@ export class Connection {
    */
   async run(argv: readonly string[], options: SshRunOptions = {}): Promise<SshResult> {
     const needs = await this.#needsOf(argv)
-    const ran = options.repeatable === true && (await this.#runInShell(argv, options))
+    const ran =
+      options.repeatable === true && fitsShell(argv, options) && (await this.#runInShell(argv, options))
     if (ran) return ran
     return this.#finish(await this.#channel(argv, needs), options, rightsOf(argv))
   }
@@ -106,27 +117,58 @@ export class Connection {
   }
 
   /** Returns undefined if no shell is free, or if the shell exited before the command finished. */
-  async #runInShell(argv: readonly string[], options: SshRunOptions): Promise<SshResult | undefined> {
-    const { stdin = '', onPrint } = options
-    // A shell can only pass on text.
-    if (typeof stdin !== 'string' || stdin.length > 65_536 || /[\0\p{Surrogate}]/u.test(stdin))
-      return undefined
+  async #runInShell(argv: readonly string[], options: ShellOptions): Promise<SshResult | undefined> {
     const rights = rightsOf(argv)
-    const shell = await this.#shells.take(rights)
-    if (shell === undefined) return undefined
-    return new Promise((resolve, reject) => {
-      const cancel = whenStopped(options, (error) => {
+    if (options.onStdout === undefined) {
+      const shell = await this.#shells.take(rights)
+      return shell && this.#finishInShell(shell, argv, options)
+    }
+    // A command whose output is followed can take hours, so its shell leaves the pool and counts as a session.
+    const release = await this.#slots.take()
+    try {
+      const shell = await this.#shells.borrow(rights)
+      if (shell === undefined) return undefined
+      // Output that has been passed on must not be repeated.
+      const ran = await this.#finishInShell(shell, argv, options)
+      if (ran === undefined) throw new ConnectionLost(this.#first.lastError, true)
+      return ran
+    } finally {
+      release()
+    }
+  }
+
+  #finishInShell(shell: OpenShell, argv: readonly string[], options: ShellOptions) {
+    const { stdin = '', onPrint, onStdout } = options
+    const rights = rightsOf(argv)
+    const print = onPrint && asPieces(onPrint)
+    return new Promise<SshResult | undefined>((resolve, reject) => {
+      let stopped = false
+      const stop = (error: unknown): void => {
+        stopped = true
         shell.close()
-        void this.#kill(shell.processGroup, rights)
+        if (options.onStop !== 'leave') void this.#kill(shell.processGroup, rights)
         reject(error)
-      })
+      }
+      const cancel = whenStopped(options, stop)
+      if (stopped) return
+      const onChunk: OnChunk = (stream, chunk) => {
+        if (stopped) return
+        print?.(stream, chunk)
+        try {
+          if (stream === 'stdout') onStdout?.(chunk)
+        } catch (error) {
+          stop(error)
+        }
+      }
       const end = (exited: Exited | undefined): void => {
         cancel()
-        if (exited) this.#shells.keep(shell, rights)
+        // A followed command that fails may have left processes in the shell's group, which a later timeout would kill.
+        if (exited && !stopped && (exited.code === 0 || !onStdout)) this.#shells.keep(shell, rights)
         else shell.close()
         resolve(exited)
       }
-      void shell.run(argv.slice(rights.length), stdin, onPrint && asPieces(onPrint)).then(end)
+      const following = { keepsEnd: onStdout !== undefined, ...((print ?? onStdout) && { onChunk }) }
+      void shell.run(argv.slice(rights.length), stdin, following).then(end)
     })
   }
 

@@ -33,6 +33,12 @@ export interface HostScope {
   readonly repeated?: boolean
   /** Aborts `exec`. For a job, see `JobOptions`. */
   readonly signal?: AbortSignal
+  /** Can answer `exec` with the result of an identical read instead of running it. */
+  readonly share?: (
+    host: Pick<RemoteHost, 'name' | 'address'>,
+    command: RemoteCommand,
+    exec: () => Promise<Exited>,
+  ) => Promise<Exited>
 }
 
 /**
@@ -117,6 +123,11 @@ export class SshHost implements RemoteHost {
   }
 
   exec(command: RemoteCommand): Promise<Exited> {
+    const exec = () => this.#exec(command)
+    return this.#scope.share?.(this, command, exec) ?? exec()
+  }
+
+  #exec(command: RemoteCommand): Promise<Exited> {
     const { stdin = '', reads, prints, received, keepsEnd, onStdout, onPrint } = command
     const repeatable = reads ?? command.repeatable ?? false
     const least = this.host.timeouts?.sshCommand ?? 0

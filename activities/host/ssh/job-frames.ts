@@ -19,6 +19,7 @@ export type JobFrame =
 /** Parses a stream into frames as it arrives. Throws `UnknownOutcomeError` for anything that is not a frame. */
 export class JobFrames {
   #rest = Buffer.alloc(0)
+  #hasEnded = false
   readonly #onFrame: (frame: JobFrame) => void
 
   constructor(onFrame: (frame: JobFrame) => void) {
@@ -27,7 +28,7 @@ export class JobFrames {
 
   push(chunk: Buffer): void {
     this.#rest = Buffer.concat([this.#rest, chunk])
-    while (this.#next());
+    while (!this.#hasEnded && this.#next());
   }
 
   #next(): boolean {
@@ -40,7 +41,10 @@ export class JobFrames {
     if (this.#rest.length < bodyAt + bytes) return false
     const body = this.#rest.subarray(bodyAt, bodyAt + bytes)
     this.#rest = this.#rest.subarray(bodyAt + bytes)
-    this.#onFrame(parseFrame(words, body))
+    const frame = parseFrame(words, body)
+    // An open shell may add a line break.
+    this.#hasEnded = frame.kind === 'end'
+    this.#onFrame(frame)
     return true
   }
 }

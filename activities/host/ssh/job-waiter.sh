@@ -15,11 +15,12 @@
 # Stdin: the command's input.
 # Output: the frames that job-frames.ts reads.
 # Exit codes: 0 all frames were printed; 91 the host cannot store a job; 92 stdin was incomplete; 93 the directory of
-# the try could not be created, and stderr contains the reason.
+# the try could not be created, and stderr contains the reason; 94 like 0, but the job ran in the caller's process
+# group, because the host has no setsid.
 
 . ./stamp-function.sh
 . ./find-job-function.sh
-jobs=$1 keydir=$1/$2 host=$3 attempt=$4 bytes=$5 runner=$6 apart=
+jobs=$1 keydir=$1/$2 host=$3 attempt=$4 bytes=$5 runner=$6 apart='' detach=''
 shift 6
 mask=$(umask)
 export mask
@@ -181,3 +182,4 @@ show_end out "$next_out"
 show_end err "$next_err"
 [ ! -e "$view" ] || rm -f "$view"
 echo end
+[ "$detach" != nohup ] || exit 94

@@ -192,6 +192,7 @@ async function watchOnce(
       stdin: request.stdin ?? '',
       onStdout,
       onStop: 'leave',
+      repeatable: true,
       signal: options.signal,
     })
     const end = state.end(host.name)

@@ -7,6 +7,12 @@ import { shellCommand } from './quote.ts'
 import type { Exited } from './remote-host.ts'
 import { Tail } from './tail.ts'
 
+interface Following {
+  readonly onChunk?: OnChunk
+  /** Allows any amount of output, of which the result has the end. */
+  readonly keepsEnd?: boolean
+}
+
 /** A shell on a host that reads commands from its stdin and runs them one after another. */
 export class OpenShell {
   readonly #channel: SshChannel
@@ -30,17 +36,21 @@ export class OpenShell {
     return this.#marks.stdout.processGroup
   }
 
+  get isClosed(): boolean {
+    return this.#closed
+  }
+
   #take(stream: 'stdout' | 'stderr', chunk: Buffer): void {
     const rest = this.#marks[stream].rest(chunk)
     this.#running?.take(stream, rest)
   }
 
   /** Runs a command. Returns undefined if the shell exits first, or if the output exceeds 1 MiB and needs a session. */
-  run(argv: readonly string[], stdin: string, onChunk?: OnChunk): Promise<Exited | undefined> {
+  run(argv: readonly string[], stdin: string, following: Following = {}): Promise<Exited | undefined> {
     return new Promise((resolve) => {
       if (this.#closed) return resolve(undefined)
-      const mark = randomBytes(12).toString('hex')
-      this.#running = new Running(mark, onChunk, (exited) => {
+      const mark = `quorate-${randomBytes(12).toString('hex')}`
+      this.#running = new Running(mark, following, (exited) => {
         this.#running = undefined
         resolve(exited)
       })
@@ -69,9 +79,11 @@ class Running {
   /** The last bytes of each stream, which hold the marker line once it has arrived. */
   readonly #ends = { stdout: '', stderr: '' }
   readonly #onChunk: OnChunk | undefined
+  readonly #keepsEnd: boolean
 
-  constructor(mark: string, onChunk: OnChunk | undefined, end: Running['end']) {
+  constructor(mark: string, { onChunk, keepsEnd = false }: Following, end: Running['end']) {
     this.end = end
+    this.#keepsEnd = keepsEnd
     this.#onChunk = onChunk && beforeMark(mark, onChunk)
     this.#mark = new RegExp(`\\n${mark} (\\d+)\\n$`)
   }
@@ -79,7 +91,7 @@ class Running {
   take(stream: 'stdout' | 'stderr', chunk: Buffer): void {
     this.#onChunk?.(stream, chunk)
     this.#outputs[stream].push(chunk)
-    if (this.#outputs[stream].lostBytes > 0) return this.end(undefined)
+    if (this.#outputs[stream].lostBytes > 0 && !this.#keepsEnd) return this.end(undefined)
     this.#ends[stream] = (this.#ends[stream] + chunk.toString('latin1')).slice(-LONGEST_MARK)
     const [line, code] = this.#mark.exec(this.#ends.stdout) ?? []
     if (line === undefined || !this.#ends.stderr.endsWith(line)) return
@@ -90,7 +102,7 @@ class Running {
 
 const LONGEST_MARK = 64
 
-/** Passes on what precedes the marker line. Holds back the end of an unfinished line, which may be the marker. */
+/** Passes on what precedes the marker line. Holds back an unfinished line only while it could become the marker. */
 function beforeMark(mark: string, onChunk: OnChunk): OnChunk {
   const held: Record<'stdout' | 'stderr', Buffer | undefined> = {
     stdout: Buffer.alloc(0),
@@ -100,8 +112,10 @@ function beforeMark(mark: string, onChunk: OnChunk): OnChunk {
     if (held[stream] === undefined) return
     const bytes = Buffer.concat([held[stream], chunk])
     const markAt = bytes.indexOf(mark)
+    const lineAt = bytes.lastIndexOf('\n') + 1
+    const mayBeMark = mark.startsWith(bytes.toString('latin1', lineAt, lineAt + mark.length))
     // The marker line starts with a line break of its own.
-    const end = markAt < 0 ? Math.max(bytes.lastIndexOf('\n') + 1, bytes.length - mark.length) : markAt - 1
+    const end = markAt >= 0 ? markAt - 1 : mayBeMark ? lineAt : bytes.length
     held[stream] = markAt < 0 ? bytes.subarray(end) : undefined
     if (end > 0) onChunk(stream, bytes.subarray(0, end))
   }

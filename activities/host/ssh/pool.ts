@@ -5,6 +5,7 @@ import { Connection } from './connection.ts'
 import { type ConnectSettings, connectSettingsOf } from './login.ts'
 import { logInWithOpenSsh } from './openssh-login.ts'
 import { logInWithSsh2 } from './ssh2-login.ts'
+import { SilentHosts } from './silent-hosts.ts'
 import { logInLocally } from './local-login.ts'
 
 /** Shares one connection per host. Opens it on first use and reopens it if it drops. */
@@ -18,6 +19,7 @@ export class ConnectionPool {
   readonly #tried = new Set<string>()
   /** When each host's last successful login completed. */
   readonly #loggedInMs = new Map<string, number>()
+  readonly #silent = new SilentHosts()
   #closed = false
 
   constructor(inventory: Inventory, settings: Partial<ConnectSettings> = {}) {
@@ -81,10 +83,12 @@ export class ConnectionPool {
     let over = false
     const onGreeting = () => void (over || this.#greeted.add(host.name))
     const settings = { ...connectSettingsOf(host), ...this.#settings, onGreeting }
-    const logIn = () =>
-      openssh ? logInWithOpenSsh(this.#inventory.hosts, host, settings) : logInWithSsh2(host, via, settings)
+    const logIn = (given: ConnectSettings = settings) =>
+      openssh ? logInWithOpenSsh(this.#inventory.hosts, host, given) : logInWithSsh2(host, via, given)
     try {
-      const login = await logIn()
+      const login = await this.#silent.reach(host.name, (reachTimeoutMs) =>
+        logIn({ ...settings, reachTimeoutMs }),
+      )
       this.#loggedInMs.set(host.name, Date.now())
       return new Connection(host, login, logIn)
     } finally {

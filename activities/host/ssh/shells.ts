@@ -12,8 +12,8 @@ export class Shells {
   readonly #start: StartShell
   readonly #idle: Idle[] = []
   readonly #waiting: Waiting[] = []
-  /** The privilege prefix of each open shell. */
-  readonly #open: string[] = []
+  /** The privilege prefix of each shell in the pool, or of the promise of one. */
+  readonly #open = new Map<object, string>()
   #most = MOST
 
   constructor(start: StartShell) {
@@ -26,30 +26,58 @@ export class Shells {
    */
   async take(rights: readonly string[]): Promise<OpenShell | undefined> {
     const wanted = rights.join(' ')
+    const isBusy =
+      this.#most > 0 && this.#isFull(wanted) && !this.#idle.some((each) => each.rights === wanted)
+    return isBusy ? this.#next(wanted) : this.#takeNow(rights)
+  }
+
+  /** Takes a shell without waiting, and lets the pool replace it. */
+  async borrow(rights: readonly string[]): Promise<OpenShell | undefined> {
+    const shell = await this.#takeNow(rights)
+    if (shell) this.#open.delete(shell)
+    return shell
+  }
+
+  /** One slot is reserved for commands that need different privileges. */
+  #isFull(wanted: string): boolean {
+    const alike = [...this.#open.values()].filter((each) => each === wanted).length
+    return this.#open.size >= this.#most || alike >= this.#most - 1
+  }
+
+  async #takeNow(rights: readonly string[]): Promise<OpenShell | undefined> {
+    const wanted = rights.join(' ')
     const idle = this.#idle.find((each) => each.rights === wanted)
     if (idle) return this.#remove(idle).shell
-    if (this.#most === 0) return undefined
-    const alike = this.#open.filter((each) => each === wanted).length
-    // Reserve one slot for commands that need different privileges.
-    if (this.#open.length >= this.#most || alike >= this.#most - 1) return this.#next(wanted)
-    this.#open.push(wanted)
-    const forget = () => this.#open.splice(this.#open.indexOf(wanted), 1)
+    if (this.#isFull(wanted)) return undefined
+    const starting = this.#start(rights)
+    this.#open.set(starting, wanted)
     try {
-      const channel = await this.#start(rights)
-      channel.once('close', forget)
-      return new OpenShell(channel)
+      const channel = await starting
+      const shell = new OpenShell(channel)
+      this.#open.set(shell, wanted)
+      channel.once('close', () => this.#forget(shell))
+      return shell
     } catch {
       // The host allows only a few sessions, so do not use any of them for pooled shells.
-      forget()
       this.#most = 0
       for (const each of [...this.#idle]) this.#remove(each).shell.close()
       return undefined
+    } finally {
+      this.#open.delete(starting)
     }
+  }
+
+  #forget(shell: OpenShell): void {
+    this.#open.delete(shell)
+    const idle = this.#idle.find((each) => each.shell === shell)
+    if (idle) this.#remove(idle)
   }
 
   /** Returns a shell to the pool. It is closed after a minute without use. */
   keep(shell: OpenShell, rights: readonly string[]): void {
-    if (this.#most === 0) return shell.close()
+    const isSurplus = !this.#open.has(shell) && this.#isFull(rights.join(' '))
+    if (this.#most === 0 || isSurplus || shell.isClosed) return shell.close()
+    this.#open.set(shell, rights.join(' '))
     const [next, ...later] = this.#waiting.filter((each) => each.rights === rights.join(' '))
     // The queue is moving, so keep waiting. Extra sessions would only slow down a busy host.
     for (const { timer } of later) timer.refresh()

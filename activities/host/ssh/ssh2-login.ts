@@ -9,7 +9,7 @@ import { dialWithin } from './race.ts'
 import type { Connection } from './connection.ts'
 import { fetchCertificate, hostKeyAlgorithms } from './fetch-certificate.ts'
 import { type CertifiedKey, judgeHostCertificate } from './host-certificate.ts'
-import { ChannelRefused, type ConnectSettings, Login, LoginRefused } from './login.ts'
+import { ChannelRefused, type ConnectSettings, HostSilent, Login, LoginRefused } from './login.ts'
 import {
   authoritiesFor,
   hostKeyFingerprint,
@@ -47,8 +47,10 @@ async function tryLogin(host: Host, via: Connection | undefined, settings: Conne
   })
   const deadline = Date.now() + settings.connectTimeoutMs
   const remaining = () => ({ ...settings, connectTimeoutMs: Math.max(1, deadline - Date.now()) })
-  const open = ({ connectTimeoutMs: ms }: ConnectSettings) =>
-    via ? openThrough(host, via, ms) : openTcp(host, ms)
+  const open = ({ connectTimeoutMs, reachTimeoutMs = connectTimeoutMs }: ConnectSettings) => {
+    const ms = Math.min(connectTimeoutMs, reachTimeoutMs)
+    return via ? openThrough(host, via, ms) : openTcp(host, ms)
+  }
   const [address, { port }] = [keyAddress(host), host.ssh]
   const hasKeys = knownKeyTypes(knownHosts, address, port).length > 0
   if (hasKeys || authoritiesFor(knownHosts, address, port).length === 0)
@@ -87,7 +89,8 @@ function openTcp(host: Host, timeoutMs: number): Promise<Duplex> {
     const timer = setTimeout(() => socket.destroy(timedOut(timeoutMs)), timeoutMs)
     socket.once('error', (cause) => {
       clearTimeout(timer)
-      reject(unreached(host, cause))
+      const isSilent = ['', 'ETIMEDOUT', 'EHOSTUNREACH'].includes(errorCodeOf(cause))
+      reject(unreached(host, cause, isSilent ? HostSilent : ActionError))
     })
     socket.once('connect', () => {
       clearTimeout(timer)
@@ -102,7 +105,7 @@ const timedOut = (timeoutMs: number): Error => new Error(`no response within ${t
 async function openThrough(host: Host, via: Connection, timeoutMs: number): Promise<Duplex> {
   const result = await dialWithin(timeoutMs, (signal) => via.dial(host.address, host.ssh.port, signal))
   if ('stream' in result) return result.stream
-  throw new ActionError(
+  throw new HostSilent(
     `Host ${describeHost(host)} is unreachable through ${via.host.name}: ${result.why.replace(/\.$/, '')}. ` +
       `Check that ${via.host.name} can reach that address and allows TCP forwarding.`,
   )
@@ -276,8 +279,8 @@ function connectError(host: Host, keys: UserKeys, cause: Error): ActionError {
   return new LoginRefused(`${shown}: ${cause.message}. ${otherTransport}`, { cause })
 }
 
-const unreached = (host: Host, cause: Error): ActionError =>
-  new ActionError(`Host ${describeHost(host)}: ${explain(cause)} ${otherTransport}`, { cause })
+const unreached = (host: Host, cause: Error, Kind = ActionError): ActionError =>
+  new Kind(`Host ${describeHost(host)}: ${explain(cause)} ${otherTransport}`, { cause })
 
 function explain(cause: Error): string {
   const code = errorCodeOf(cause)

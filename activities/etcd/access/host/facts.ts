@@ -67,10 +67,13 @@ export async function measureClockOffset(host: RemoteHost): Promise<ClockOffset>
   return offsets.reduce((best, offset) => (offset.withinMs < best.withinMs ? offset : best))
 }
 
+let measurements = 0
+
 async function measureClock(host: RemoteHost): Promise<ClockOffset> {
   const beforeMs = Date.now()
-  // A `date` without nanosecond support prints other text for `%N`.
-  const { stdout } = await host.exec({ reads: true, argv: ['sh', '-c', 'date +%s.%N'] })
+  // A `date` without nanosecond support prints other text for `%N`. The unique name rules out a shared result.
+  const argv = ['sh', '-c', 'date +%s.%N', `clock-${++measurements}`]
+  const { stdout } = await host.exec({ reads: true, argv })
   const afterMs = Date.now()
   const [, seconds, nanos] = /^(\d+)\.(\d{9})?/.exec(stdout.trim()) ?? []
   if (seconds === undefined)

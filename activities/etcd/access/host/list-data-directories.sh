@@ -64,7 +64,7 @@ tell() {
   [ -z "$newest" ] || [ -r "$newest" ] || hidden=$newest
   [ -e "$1" ] || [ -n "$newest$hidden$3" ] || return 0
   head=
-  [ -z "$newest" ] || head=$(dd if="$newest" bs=1024 count=1 2>/dev/null | od -An -v -tx1 | tr -d ' \n')
+  [ -z "$newest" ] || head=$(od -An -v -tx1 -N 1024 "$newest" 2>/dev/null | tr -d ' \n')
   content=filled
   [ ! -d "$1" ] || [ -n "$newest" ] || holds_data "$1" || content=empty
   for mark in "$1/$moving_mark" "$2/$moving_mark" "$1"/.quorate-*/"$moving_mark" "$2"/.quorate-*/"$moving_mark"; do

@@ -82,7 +82,7 @@ const startsWith =
   (part: Part): Precondition<OnHost>['check'] =>
   async (where, context) => {
     const target = etcdHost(where, context)
-    const findings = await sharedFindings(where, context)
+    const findings = await checkNextStart(context, { cluster: where.cluster, host: where.host })
     const answer = isStartSound(findings.filter((finding) => partOf(finding, target.layout) === part))
     return answer.is === 'yes' || (await runsAlready(target)) ? yes : answer
   }
@@ -120,17 +120,6 @@ export const startPreconditions: readonly Precondition<OnHost>[] = [
     check: startsWith('rest'),
   },
 ]
-
-/** In-flight reads, shared so that the preconditions of one step query the host only once. */
-const reading = new WeakMap<ActionContext, Map<string, Promise<readonly StartFinding[]>>>()
-
-function sharedFindings({ cluster, host }: OnHost, context: ActionContext): Promise<readonly StartFinding[]> {
-  const reads = reading.get(context) ?? new Map<string, Promise<readonly StartFinding[]>>()
-  const key = `${cluster} ${host}`
-  const read = reads.get(key) ?? checkNextStart(context, { cluster, host }).finally(() => reads.delete(key))
-  reading.set(context, reads.set(key, read))
-  return read
-}
 
 /**
  * Returns true if etcd is known to be running with its data. A start is then a no-op, as when undoing a failed stop.
