@@ -25,7 +25,8 @@ export const show: Command = {
       noteShown(invocation.environment, run)
       // A worker that has reported the status is there, but may need time to replay a finished run again.
       const evidence = await readEvidence(connection, run.id, run.status ? 30_000 : undefined)
-      if (flags.on('json')) return terminal.out(JSON.stringify({ ...runJson(run), evidence }, null, 2))
+      if (flags.on('json'))
+        return terminal.out(JSON.stringify({ ...runJson(run), evidence: evidence ?? null }, null, 2))
       const { columns } = terminal.size()
       const options = {
         columns,
@@ -34,7 +35,7 @@ export const show: Command = {
         details: true,
         verbose: flags.on('verbose'),
       }
-      const decisions = evidence === undefined ? [] : decisionLines(evidence, options)
+      const decisions = decisionLines(run.id, evidence, options)
       const { renderView } = await import('../view/view.ts')
       // The servers that this command has started stop with it.
       const { link: _link, consoleLink: _consoleLink, ...unlinked } = run

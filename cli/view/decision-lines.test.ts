@@ -37,12 +37,13 @@ const asked: RunEvidence['entries'][number] = {
 }
 
 test('nothing decided, nothing said', () => {
-  expect(decisionLines(evidence(asked), { columns: 100, colour: false })).toEqual([])
+  expect(decisionLines('r', evidence(asked), { columns: 100, colour: false })).toEqual([])
 })
 
 test('who, when, through which client, what, and why it was refused', () => {
   const why = '"retry" is not offered: it would look at the same answers again. Offered: skip.'
   const lines = decisionLines(
+    'r',
     {
       ...evidence(
         asked,
@@ -71,8 +72,15 @@ test('who, when, through which client, what, and why it was refused', () => {
 
 test('one omitted entry is counted in the singular', () => {
   const lines = decisionLines(
+    'r',
     { ...evidence({ number: 2, at, ...decided }), leftOut: 1 },
     { columns: 80, colour: false },
   )
   expect(lines).toContain('  … 1 earlier entry is only in the audit log')
+})
+
+test('decisions that no worker has reported are unknown, not absent', () => {
+  expect(decisionLines('r', undefined, { columns: 100, colour: false }).join('\n')).toMatch(
+    /Decisions\n +Unknown: no worker .*\n.*quorate audit show r$/,
+  )
 })

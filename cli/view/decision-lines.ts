@@ -6,16 +6,23 @@ import type { DecisionEntry, EvidenceEntry } from '../../workflows/contract/evid
 import { hanging, type LineOptions, styled } from './terminal.ts'
 import { counted } from '../../audit/report/times.ts'
 
-/** Formats a run's decisions for `quorate show`. Refused decisions include the reason. */
+/**
+ * Formats a run's decisions for `quorate show`. Refused decisions include the reason. `evidence` is undefined if no
+ * worker has answered.
+ */
 export function decisionLines(
-  { entries, leftOut }: RunEvidence,
+  id: string,
+  evidence: RunEvidence | undefined,
   { columns, colour }: LineOptions,
 ): readonly string[] {
+  const heading = ['', styled('Decisions', 'bold', colour)]
+  if (evidence === undefined)
+    return [...heading, '  Unknown: no worker has reported them.', `  See: quorate audit show ${id}`]
+  const { entries, leftOut } = evidence
   const shown = entries.filter((entry) => entry.kind !== 'asked')
   if (shown.length === 0) return []
   return [
-    '',
-    styled('Decisions', 'bold', colour),
+    ...heading,
     ...(leftOut > 0
       ? [`  … ${counted(leftOut, 'earlier entry is', 'earlier entries are')} only in the audit log`]
       : []),
