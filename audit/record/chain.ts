@@ -1,7 +1,7 @@
 // Events are hashed as text, because a hash over columns would break if a column's type or default changed. A simple
 // chain is enough: a run has hundreds of events, and the chain can be verified manually with `sha256sum`. A Merkle tree
 // would only pay off with millions.
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { orElse } from '../../dsl/util/attempt.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
@@ -18,7 +18,7 @@ export function link(prev: string, text: string): string {
 }
 
 export function sha256(content: string | Uint8Array): string {
-  return createHash('sha256').update(content).digest('hex')
+  return hash('sha256', content)
 }
 
 /** Returns the hex sha256 of a value's canonical JSON. */

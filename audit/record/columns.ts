@@ -58,5 +58,5 @@ const plainOrNull = (text: string | undefined) => (text === undefined ? null : p
 
 /** Replaces NUL and lone surrogates, which a text column cannot hold. They are escaped in the event's own text. */
 function plain(text: string): string {
-  return Buffer.from(text).toString().replaceAll('\0', '\uFFFD')
+  return text.replaceAll(/\p{Surrogate}/gu, '\uFFFD').replaceAll('\0', '\uFFFD')
 }

@@ -1,7 +1,7 @@
 import { orElse } from '../../dsl/util/attempt.ts'
 import { defined, recordOf } from '../../dsl/util/json.ts'
 import { sha256 } from './chain.ts'
-import { type Database, type Row, statement, type Steps } from './sql.ts'
+import { type Database, isSameRow, type Row, statement, type Steps } from './sql.ts'
 import type { RunListing } from './store.ts'
 
 /**
@@ -24,6 +24,9 @@ const queries = (condition: string) => [
   `select distinct person, run from events where person is not null ${condition}`,
 ]
 
+/** The last reading. Every row is read again each time, and a digest is reused only for identical rows. */
+let digested = new Map<string, { readonly rows: readonly Row[]; readonly listing: StoredListing }>()
+
 /** Reads the listing of every run, without `program`. */
 export async function readListings(database: Database): Promise<ReadonlyMap<string, StoredListing>> {
   const byRun = new Map<string, Row[]>()
@@ -32,7 +35,17 @@ export async function readListings(database: Database): Promise<ReadonlyMap<stri
       const run = String(row['run'])
       if (!byRun.get(run)?.push(row)) byRun.set(run, [row])
     }
-  return new Map([...byRun].map(([run, rows]) => [run, listingOf(rows)]))
+  const [before, listings] = [digested, new Map<string, StoredListing>()]
+  digested = new Map()
+  for (const [run, rows] of byRun) {
+    const known = before.get(run)
+    const isSame =
+      known?.rows.length === rows.length && rows.every((row, at) => isSameRow(row, known.rows[at]))
+    const now = isSame ? known : { rows, listing: listingOf(rows) }
+    digested.set(run, now)
+    listings.set(run, now.listing)
+  }
+  return listings
 }
 
 /** Reads the listing that a run's seal signs. */

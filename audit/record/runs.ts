@@ -57,13 +57,15 @@ export async function recentRuns(
   depth: number,
   cluster?: string,
 ): Promise<readonly RecentRun[]> {
+  // An index by cluster would be a second way to find runs, and no seal would notice damage to it.
+  const ofCluster = 'and run in (select run from events where words is not null and cluster = ?)'
   const rows = await database.read(
     `select r.*, (select f.workflow from events f where f.run = r.run and f.seq = 1) as workflow from (
        select g.*, row_number() over (partition by g.cluster, g.runbook order by g.began desc) as place from (
          select run, max(cluster) as cluster, max(runbook) as runbook, max(outcome) as outcome,
            min(at) as began, max(at) as ended
-         from events where words is not null group by run
-       ) g where g.cluster ${cluster === undefined ? 'is not null' : '= ?'} and g.runbook is not null
+         from events where words is not null ${cluster === undefined ? '' : ofCluster} group by run
+       ) g where g.cluster is not null and g.runbook is not null
          and coalesce(g.outcome, '') <> 'planned'
      ) r where r.place <= ? order by r.began desc`,
     cluster === undefined ? [depth] : [cluster, depth],

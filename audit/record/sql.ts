@@ -9,6 +9,11 @@ export type Value = string | number | Uint8Array | null
 
 export type Row = Readonly<Record<string, Value>>
 
+export function isSameRow(row: Row, other: Row = {}): boolean {
+  const names = Object.keys(row)
+  return names.length === Object.keys(other).length && names.every((name) => row[name] === other[name])
+}
+
 export interface Statement {
   readonly sql: string
   readonly values: readonly Value[]

@@ -96,13 +96,29 @@ interface Settings {
   readonly readOnly: boolean
 }
 
+/** Builds the rows here, because `@photostructure/sqlite` 1.2.1 returns arrays two to three times as fast as objects. */
+function prepareRows(connection: Connection, sql: string) {
+  const prepared: StatementSyncInstance = connection.prepare(sql)
+  prepared.setReturnArrays(true)
+  return (values: readonly Value[]): readonly Row[] => {
+    const found: readonly (readonly Value[])[] = prepared.all(...values)
+    // SQLite prepares a statement again if its table changes, so the columns may differ from call to call.
+    const names = found.length === 0 ? [] : prepared.columns().map(({ name }) => name)
+    return found.map((cells) => {
+      const row: Record<string, Value> = {}
+      for (const [at, name] of names.entries()) row[name] = cells[at] ?? null
+      return row
+    })
+  }
+}
+
 function sqliteDatabase(connection: Connection, settings: Settings): Database {
   const { path, name, busyMs, readOnly } = settings
-  const statements = new Map<string, StatementSyncInstance>()
+  const statements = new Map<string, ReturnType<typeof prepareRows>>()
   const run = (sql: string, values: readonly Value[]): readonly Row[] => {
-    const prepared = statements.get(sql) ?? connection.prepare(sql)
+    const prepared = statements.get(sql) ?? prepareRows(connection, sql)
     statements.set(sql, prepared)
-    return prepared.all(...values)
+    return prepared(values)
   }
   const runSteps = <Result>(steps: Steps<Result>): Result => {
     let step = steps.next()

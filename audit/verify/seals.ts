@@ -1,5 +1,5 @@
 import type { Archive } from '../record/archive.ts'
-import type { Row } from '../record/sql.ts'
+import { isSameRow, type Row } from '../record/sql.ts'
 import type { Checkpoint, Verification, VerificationFinding } from '../record/store.ts'
 import type { TamperedRun } from './integrity.ts'
 import { checkAnchors, type FindingLists } from './verify-anchors.ts'
@@ -56,6 +56,16 @@ export async function readSeals(store: Archive, trust: VerifyOptions = {}) {
   }
 }
 
+interface Chain {
+  readonly rows: readonly Row[]
+  readonly known: readonly KnownCheckpoint[]
+}
+
+const noChain: Chain = { rows: [], known: [] }
+
+/** The last chain that was intact. Every row is read again each time, and only an identical one counts as checked. */
+let intact = noChain
+
 /**
  * A signature covers the hash of the previous checkpoint, so the last signature of each key proves all the texts before
  * it. The other signatures, which take most of the time, are needed only to locate damage.
@@ -63,14 +73,18 @@ export async function readSeals(store: Archive, trust: VerifyOptions = {}) {
 async function readChain(store: Archive) {
   const rows: Row[] = []
   for await (const row of store.checkpointRows()) rows.push(row)
-  const last = new Set(new Map(rows.map((row) => [row['public_key'], row])).values())
-  const quick = checked(rows, (row) => last.has(row))
-  return quick.wrong.length === 0 ? quick : checked(rows)
+  const start = intact.rows.every((row, at) => isSameRow(row, rows[at])) ? intact : noChain
+  const added = rows.slice(start.rows.length)
+  const last = new Set(new Map(added.map((row) => [row['public_key'], row])).values())
+  const quick = checked(added, (row) => last.has(row), start.known)
+  if (quick.wrong.length > 0) return checked(rows)
+  intact = { rows, known: quick.known }
+  return quick
 }
 
-function checked(rows: readonly Row[], needsSignature?: (row: Row) => boolean) {
+function checked(rows: readonly Row[], needsSignature?: (row: Row) => boolean, before: Chain['known'] = []) {
   const wrong: VerificationFinding[] = []
-  const readNext = createCheckpointReader(true, wrong, needsSignature)
-  const known: readonly KnownCheckpoint[] = rows.flatMap((row) => readNext(row) ?? [])
+  const readNext = createCheckpointReader(true, wrong, needsSignature, before.at(-1))
+  const known: Chain['known'] = before.concat(rows.flatMap((row) => readNext(row) ?? []))
   return { known, wrong }
 }

@@ -31,17 +31,20 @@ export function checkpointRow({
 /**
  * Returns a function to call with each checkpoint row, oldest first. It adds findings to `wrong`, and returns the
  * checkpoint if its signed text can still be believed. With `whole`, gaps in the sequence are errors; a bundle has gaps
- * because it only contains the checkpoints of one run.
+ * because it only contains the checkpoints of one run. `after` is the checkpoint before the first row.
  */
 export function createCheckpointReader(
   whole: boolean,
   wrong: VerificationFinding[],
   needsSignature: (row: Row) => boolean = () => true,
+  after?: KnownCheckpoint,
 ): (row: Row) => KnownCheckpoint | undefined {
-  const keys = new Map<string, PublicKey | undefined>()
-  let before: { readonly n: number; readonly hash?: string } = { n: 0, hash: noHash }
+  let before: { readonly n: number; readonly hash?: string } = {
+    n: after?.checkpoint.n ?? 0,
+    hash: after?.hash ?? noHash,
+  }
   return (row) => {
-    const read = readCheckpoint(row, keys, needsSignature(row))
+    const read = readCheckpoint(row, needsSignature(row))
     if (typeof read === 'string') {
       const { run, n } = row
       before = { n: whole || typeof n !== 'number' ? before.n + 1 : n }
@@ -70,19 +73,14 @@ export function createCheckpointReader(
 }
 
 /** Checks a checkpoint in isolation, ignoring the chain. Returns an error message if it is invalid. */
-function readCheckpoint(
-  row: Row,
-  keys: Map<string, PublicKey | undefined>,
-  needsSignature: boolean,
-): KnownCheckpoint | string {
+function readCheckpoint(row: Row, needsSignature: boolean): KnownCheckpoint | string {
   const { text, signature, public_key: publicKey } = row
   if (typeof text !== 'string' || typeof signature !== 'string' || typeof publicKey !== 'string')
     return 'A checkpoint is missing its text, signature or key.'
   const checkpoint = parse(text)
   if (checkpoint === undefined) return `A checkpoint has invalid text: ${short(text)}.`
   const name = `Checkpoint ${checkpoint.n}`
-  if (!keys.has(publicKey)) keys.set(publicKey, keyOf(publicKey))
-  const known = keys.get(publicKey)
+  const known = keyOf(publicKey)
   if (known === undefined) return `${name}: its public key is not a valid Ed25519 key.`
   if (needsSignature && !isSigned(text, signature, known.key))
     return `${name}: its signature does not match its text and public key. One of the three was modified.`
@@ -123,8 +121,18 @@ interface PublicKey {
   readonly fingerprint: string
 }
 
-/** Accepts only the exact PEM encoding that Quorate writes, so that even a one-byte change is detected. */
+/** Parsing a key takes longer than verifying a short run, and a log has few keys. */
+const keys = new Map<string, PublicKey | undefined>()
+const mostKeys = 1000
+
 function keyOf(publicKey: string): PublicKey | undefined {
+  if (keys.size > mostKeys) keys.clear()
+  if (!keys.has(publicKey)) keys.set(publicKey, parseKey(publicKey))
+  return keys.get(publicKey)
+}
+
+/** Accepts only the exact PEM encoding that Quorate writes, so that even a one-byte change is detected. */
+function parseKey(publicKey: string): PublicKey | undefined {
   const key = orElse(() => createPublicKey(publicKey))
   if (key?.asymmetricKeyType !== 'ed25519') return undefined
   const same = key.export({ type: 'spki', format: 'pem' }).toString() === publicKey

@@ -60,9 +60,9 @@ export async function checkRun(
       return found(
         `${name}: its hash is ${short(hash)} but should be ${expected}. This event or the previous one was modified, or an event between them was deleted.`,
       )
-    const digests = orElse(() => columnsOf(event) && blobsOf(event))
-    if (digests === undefined) return found(`${name}: its data is invalid.`)
-    const column = 'seq' in row ? changedColumn(row, event) : undefined
+    const [columns, digests] = orElse(() => [columnsOf(event), blobsOf(event)] as const) ?? []
+    if (columns === undefined || digests === undefined) return found(`${name}: its data is invalid.`)
+    const column = 'seq' in row ? changedColumn(row, columns) : undefined
     if (column !== undefined) return found(`${name}: ${column}`)
     if (ids.has(event.id)) return found(`${name}: an earlier event has the same ID.`)
     ids.add(event.id)
@@ -128,9 +128,8 @@ function parse(text: string): AuditEvent | undefined {
 }
 
 /** Compares the columns of a row with the event's text. */
-function changedColumn(row: Row, event: AuditEvent): string | undefined {
+function changedColumn(row: Row, expected: Row): string | undefined {
   const { text: _text, hash: _hash, ...stored } = row
-  const expected: Readonly<Record<string, unknown>> = { ...columnsOf(event) }
   const name = [...Object.keys(expected), ...Object.keys(stored)].find(
     (name) => stored[name] !== expected[name],
   )
