@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
+import type { Archive } from '../audit/record/archive.ts'
 import { html, markupText } from '../audit/report/markup.ts'
 import { queryOf } from '../audit/site/request.ts'
 import type { Cluster } from '../dsl/inventory/inventory.ts'
@@ -134,12 +135,34 @@ test('200 clusters are on one page, trouble first, with ages and without a reque
   expect(page).not.toMatch(/data-stale|good/)
 })
 
+test('the overview verifies only the runs that it shows, once, in one snapshot', async () => {
+  for (const seconds of [500, 400, 300, 200, 100])
+    for (const one of [
+      run('etcd-migrate-node', seconds + 30),
+      run('etcd-backup', seconds + 20),
+      drill(seconds + 10),
+      check(seconds),
+    ])
+      await log.add(one)
+  let [snapshots, verified] = [0, 0]
+  const snapshot = async () => {
+    snapshots++
+    const view = (await log.store.snapshot?.()) as Archive
+    return { ...view, eventRows: (key: string) => (verified++, view.eventRows(key)) }
+  }
+  const visit = { ...visitOf(['demo']), store: { ...log.store, snapshot } }
+  await clustersPage(visit)
+  expect([snapshots, verified]).toEqual([1, 3])
+  await clustersPage(visit)
+  expect([snapshots, verified]).toEqual([2, 3])
+})
+
 test("a recovery's own backup is the newest, and a cluster that needs no attention has an empty cell", async () => {
   await log.add(check(600))
   await log.add(saw('etcd-recover', 'done', { ...well, 'etcd.backup': { takenAt: iso(200) } }))
   await log.add({ ...check(600), cluster: 'calm' })
   const page = markupText(html`${(await clustersPage(visitOf(['demo', 'calm']))).content}`)
-  expect(page).toContain(`Backed up:"><time title="${iso(200).slice(0, 19).replace('T', ' ')}`)
+  expect(page).toContain(`Last recorded backup:"><time title="${iso(200).slice(0, 19).replace('T', ' ')}`)
   expect(page).toContain('data-of="Attention:"></td>')
 })
 

@@ -1,3 +1,4 @@
+import { type Archive, inSnapshot } from '../audit/record/archive.ts'
 import { type Column, tableOf } from '../audit/report/document.ts'
 import { type Content, html } from '../audit/report/markup.ts'
 import { messageHtml } from '../audit/report/prose.ts'
@@ -5,6 +6,7 @@ import { counted } from '../audit/report/times.ts'
 import { badge } from '../audit/report/words.ts'
 import { page } from '../audit/site/frame.ts'
 import type { Page } from '../audit/site/response.ts'
+import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { inspection } from '../dsl/policy/permit.ts'
 import { isInspection, systemOf } from '../dsl/systems.ts'
@@ -62,7 +64,8 @@ export async function clustersPage(visit: Visit): Promise<Page> {
       matching.length > from + clustersInPage &&
         html`<p><a href="${fields.with('/', { from: String(from + clustersInPage) })}">More clusters</a></p>`,
       html`<p class="note">
-        These are the results of earlier runs. Open a cluster to check it now, or schedule its inspection.
+        These are the results of earlier runs: a recorded backup may have been lost or damaged since. Open a
+        cluster to check it now, or schedule its inspection.
       </p>`,
     ]),
     actions:
@@ -76,40 +79,54 @@ export async function clustersPage(visit: Visit): Promise<Page> {
 
 async function readRows(visit: Visit) {
   const { inventory, store, may } = visit
-  const [open, programs, recent] = await Promise.all([
+  const clusters = Object.values(inventory.clusters).filter(({ name }) =>
+    may('look', { runbook: inspection, clusters: [name] }),
+  )
+  const [open, programs, states] = await Promise.all([
     listOpenRuns(visit),
     visit.files.programs(),
-    store.recentRuns(runsConsidered),
+    inSnapshot(store, (view) => readStates(view, clusters)),
   ])
-  const rows = []
-  for (const cluster of Object.values(inventory.clusters)) {
-    if (!may('look', { runbook: inspection, clusters: [cluster.name] })) continue
-    const runs = open.filter((run) => run.cluster === cluster.name && !isInspection(run.runbook))
-    const state = await readStoredState(
-      store,
-      cluster,
-      recent.filter((run) => run.cluster === cluster.name),
-    )
-    const { lines: [verdict] = [], diagnosis } = currentCheck(state) ?? {}
-    const problem =
-      diagnosis?.healthy === false && verdict ? lineText(verdict) : diagnosis?.findings[0]?.message
-    const attention = [
-      lastRunHtml(visit, state),
-      problem && messageHtml(withinRows(problem, 4)),
-      runLinks(runs.filter((run) => may('look', chatTargetOf(run)))) ||
-        (diagnosis?.cure && remedyButtons({ may, programs, cluster: cluster.name }, [diagnosis.cure])),
-    ]
+  const openOn = byCluster(open.filter((run) => !isInspection(run.runbook)))
+  const rows = states.map(({ cluster, state }) => {
+    const runs = openOn.get(cluster.name) ?? []
+    // Only the rows on the page need this.
+    const attention = (): Content => {
+      const { lines: [verdict] = [], diagnosis } = currentCheck(state) ?? {}
+      const problem =
+        diagnosis?.healthy === false && verdict ? lineText(verdict) : diagnosis?.findings[0]?.message
+      return [
+        lastRunHtml(visit, state),
+        problem && messageHtml(withinRows(problem, 4)),
+        runLinks(runs.filter((run) => may('look', chatTargetOf(run)))) ||
+          (diagnosis?.cure && remedyButtons({ may, programs, cluster: cluster.name }, [diagnosis.cure])),
+      ]
+    }
     const sighting = currentSighting(cluster, state)
-    rows.push({ cluster, state, sighting, attention, status: statusOf(cluster, state, runs, Date.now()) })
-  }
+    return { cluster, state, sighting, attention, status: statusOf(cluster, state, runs, Date.now()) }
+  })
   // A cluster keeps its place while its result ages.
   const rank = (status: string) =>
     Object.keys(clusterStatuses).indexOf(status === 'healthy' ? 'wasHealthy' : status)
   return rows.toSorted(
-    (a, b) =>
-      rank(a.status) - rank(b.status) ||
-      a.cluster.name.localeCompare(b.cluster.name, 'en', { numeric: true }),
+    (a, b) => rank(a.status) - rank(b.status) || nameOrder.compare(a.cluster.name, b.cluster.name),
   )
+}
+
+const nameOrder = new Intl.Collator('en', { numeric: true })
+
+async function readStates(store: Archive, clusters: readonly Cluster[]) {
+  const recentOn = byCluster(await store.recentRuns(runsConsidered))
+  const states = []
+  for (const cluster of clusters)
+    states.push({ cluster, state: await readStoredState(store, cluster, recentOn.get(cluster.name) ?? []) })
+  return states
+}
+
+function byCluster<Run extends { readonly cluster?: string }>(runs: readonly Run[]) {
+  const groups = new Map<string | undefined, Run[]>()
+  for (const run of runs) if (!groups.get(run.cluster)?.push(run)) groups.set(run.cluster, [run])
+  return groups
 }
 
 const columns: readonly Column<OverviewRow>[] = [
@@ -121,8 +138,8 @@ const columns: readonly Column<OverviewRow>[] = [
   ['Status', ({ status }) => badge(clusterStatuses[status]), 'short'],
   ['Checked', ({ state, sighting }) => ageOf(sighting ?? state.check), 'number'],
   ['Healthy', ({ state, sighting }) => healthyCount((sighting ?? currentCheck(state))?.members), 'number'],
-  ['Backed up', backupCell, 'number'],
-  ['Attention', ({ attention }) => attention],
+  ['Last recorded backup', backupCell, 'number'],
+  ['Attention', ({ attention }) => attention()],
 ]
 
 const ageOf = (seen?: { readonly atMs: number }): Content => (seen ? ageHtml(seen.atMs) : 'never')

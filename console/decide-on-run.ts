@@ -12,14 +12,14 @@ import { textLines } from '../views/run/lines.ts'
 import { fieldName, valueIn } from './fields.ts'
 import { redirect } from './login.ts'
 import { linesHtml } from './markup.ts'
-import { readRun, refusedOnRunPage } from './run-page.ts'
+import { forgetRun, readRun, refusedOnRunPage } from './run-page.ts'
 import { Forbidden, type Visit } from './visit.ts'
 
 /** Sends a decision for the question that the user saw. A refusal appears on the run's page, which keeps the form. */
 export async function decideOnRun(visit: Visit, id: string): Promise<SiteResponse> {
   const run = await readRun(visit, id)
   try {
-    return await sendDecision(visit, run)
+    return await sendDecision(visit, run).finally(() => forgetRun(id))
   } catch (error) {
     if (error instanceof Forbidden || !(error instanceof Rejected || error instanceof Unreachable))
       throw error

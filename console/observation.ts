@@ -1,3 +1,4 @@
+import { setImmediate as pause } from 'node:timers/promises'
 import { z } from 'zod'
 import { readers } from '../audit/plugins.ts'
 import type { Archive } from '../audit/record/archive.ts'
@@ -48,52 +49,48 @@ export type RestorableTimes = z.output<typeof listing> & { readonly atMs: number
 export type ClusterCheck = ReturnType<typeof checkOf>
 export type StoredState = Awaited<ReturnType<typeof readStoredState>>
 
-/** `runs` are the cluster's recent runs, newest first. */
+/**
+ * `runs` are the cluster's recent runs, newest first. Reading a run verifies it, so only those are read that can affect
+ * the result.
+ */
 export async function readStoredState(store: Archive, cluster: Cluster, runs: readonly RecentRun[]) {
   const { runbooks, actions, history } = systemOf(cluster)
-  const latest = async <Key extends keyof RunResults>(key: Key, runbook: string | undefined) => {
-    for (const run of runs.filter((one) => one.runbook === runbook)) {
-      const { [key]: found } = await readResults(store, run, actions)
-      if (found !== undefined) return found
+  const active = new Map<string, RunResults>()
+  for (const run of runs) if (!run.ended) active.set(run.run, await readResults(store, run, actions))
+  const read = async (run: RecentRun) => active.get(run.run) ?? readResults(store, run, actions)
+  const firstWith = async <Run extends RecentRun>(key: keyof RunResults, among: readonly Run[]) => {
+    for (const run of among) {
+      const results = await read(run)
+      if (results[key] !== undefined) return { run, results }
     }
     return undefined
   }
+  const latest = async <Key extends keyof RunResults>(key: Key, runbook: string | undefined) => {
+    const among = runs.filter((one) => one.runbook === runbook)
+    return (await firstWith(key, among))?.results[key]
+  }
   const checks = [await latest('check', runbooks.inspect), await latest('check', incidentWorkflow)]
+  const check = checks.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0]
+  const isAfterCheck = ({ atMs }: { readonly atMs: number }) => atMs > (check?.atMs ?? 0)
   const finished = runs
     .flatMap((run) => (run.ended ? { ...run, ...run.ended } : []))
     .toSorted((a, b) => b.atMs - a.atMs)
   const changes = finished.filter(({ runbook }) => mayChange(cluster, runbook))
   /** A run that was refused, or a drill that never read a backup, says nothing about the backups. */
   const lastOf = async (name: string | undefined, mark: 'hasBegun' | 'hasReadBackup') => {
-    for (const run of finished.filter(
-      ({ runbook, outcome }) => runbook === name && outcome !== 'cancelled',
-    )) {
-      const { tookMs, ...results } = await readResults(store, run, actions)
-      if (results[mark]) return { ...run, tookMs }
-    }
-    return undefined
+    const among = finished.filter(({ runbook, outcome }) => runbook === name && outcome !== 'cancelled')
+    const found = await firstWith(mark, among)
+    return found && { ...found.run, tookMs: found.results.tookMs }
   }
-  const results = []
-  for (const run of runs) results.push({ run, ...(await readResults(store, run, actions)) })
-  const verdicts = results.flatMap(({ run, verdict }) => (verdict ? { ...verdict, run: run.run } : []))
-  const failed = results.flatMap(({ run, hasReadBackup }) =>
-    hasReadBackup && run.ended && !['done', 'cancelled'].includes(run.ended.outcome) ? run.ended : [],
-  )
-  const check = checks.toSorted((a, b) => (b?.atMs ?? 0) - (a?.atMs ?? 0))[0]
-  const resultsOf = new Map(results.map((one) => [one.run.run, one]))
-  const last = changes.find(({ run, atMs }) => atMs > (check?.atMs ?? 0) && resultsOf.get(run)?.hasBegun)
-  const { sighting } = resultsOf.get(last?.run ?? '') ?? {}
+  const failed = finished.filter(({ outcome }) => !['done', 'cancelled'].includes(outcome))
+  const last = await firstWith('hasBegun', changes.filter(isAfterCheck))
+  const { sighting } = last?.results ?? {}
   return {
     check,
     /** The last run that may have changed the cluster since the check, and what it saw since then. */
-    lastRun: last && {
-      ...last,
-      sighting: sighting && sighting.atMs > (check?.atMs ?? 0) ? sighting : undefined,
-    },
+    lastRun: last && { ...last.run, sighting: sighting && isAfterCheck(sighting) ? sighting : undefined },
     /** Set if an active run, such as a recovery, has found since the check that quorum is lost. */
-    isOutageSeen: results.some(
-      ({ run, sighting: seen }) => !run.ended && seen?.isQuorumLost && seen.atMs > (check?.atMs ?? 0),
-    ),
+    isOutageSeen: [...active.values()].some(({ sighting: seen }) => seen?.isQuorumLost && isAfterCheck(seen)),
     restorable: await latest('restorable', runbooks.inspect),
     history: await latest('history', history?.show),
     /** The last run that was to show the history, unless it has succeeded. */
@@ -101,17 +98,31 @@ export async function readStoredState(store: Archive, cluster: Cluster, runs: re
       .filter(({ runbook, outcome }) => showsHistory(runbook) && outcome !== 'planned')
       .slice(0, 1)
       .find(({ outcome }) => outcome !== 'done'),
-    verdict: verdicts.toSorted((a, b) => b.atMs - a.atMs)[0],
+    ...(await readLatestBackups([...runs.filter(({ ended }) => !ended), ...finished], read)),
     /** The last run that failed after it had begun to read a backup. It may have recorded damage. */
-    suspect: failed.toSorted((a, b) => b.atMs - a.atMs)[0],
-    /** The time of the newest backup that a run has taken; 0 if there is none. */
-    backedUpMs: Math.max(0, ...results.map(({ backedUpMs = 0 }) => backedUpMs)),
+    suspect: (await firstWith('hasReadBackup', failed))?.run.ended,
     backup: await lastOf(runbooks.backup, 'hasBegun'),
     drill: await lastOf(runbooks.drill, 'hasReadBackup'),
     /** The end of the last run that may have changed the cluster. */
     changedMs: Math.max(0, ...changes.map(({ atMs }) => atMs)),
     succeededMs: Math.max(0, ...changes.map(({ atMs, outcome }) => (outcome === 'done' ? atMs : 0))),
   }
+}
+
+/**
+ * Returns the newest verdict, and the time of the newest backup that a run has taken since then. `runs` are ordered by
+ * their end, the latest first.
+ */
+async function readLatestBackups(runs: readonly RecentRun[], read: (run: RecentRun) => Promise<RunResults>) {
+  let verdict: RunResults['verdict']
+  let backedUpMs = 0
+  for (const run of runs) {
+    if (run.ended && verdict && run.ended.atMs < verdict.atMs) break
+    const results = await read(run)
+    if ((results.verdict?.atMs ?? 0) > (verdict?.atMs ?? 0)) verdict = results.verdict
+    backedUpMs = Math.max(backedUpMs, results.backedUpMs ?? 0)
+  }
+  return { verdict, backedUpMs }
 }
 
 export const mayChange = (cluster: Cluster, runbook: string): boolean =>
@@ -142,6 +153,8 @@ async function readResults(
 ) {
   const results = known.get(run) ?? {}
   if (known.has(run)) return results
+  // SQLite never yields, and a first view of many clusters must not hold up other requests.
+  await pause()
   const events = await readIntactEvents(store, run, ['action.begun', 'action.done', 'run.ended'])
   const sighting = sightingIn(events, cluster)
   if (sighting) results.sighting = sighting

@@ -22,14 +22,19 @@ import { isBeforeStart, listedState } from '../views/run/headline.ts'
 import { type RunLayout, runLayout } from '../views/run/layout.ts'
 
 /** The last known state of each run. A worker is queried again only when the run's history has grown. */
-const seen = new Map<string, RunSnapshot>()
+const seen = new Map<string, { readonly run: RunSnapshot; readonly atMs: number }>()
 
-export async function readRun({ connection }: Visit, id: string): Promise<RunSnapshot> {
-  const run = await describeRun(connection, id, seen.get(id))
+/** A run that was waiting less than `maxAgeMs` ago is taken to be waiting still. */
+export async function readRun({ connection }: Visit, id: string, maxAgeMs = 0): Promise<RunSnapshot> {
+  const [before, atMs] = [seen.get(id), performance.now()]
+  if (before?.run.status?.view.waiting && atMs - before.atMs < maxAgeMs) return before.run
+  const run = await describeRun(connection, id, before?.run)
   seen.delete(id)
-  if (seen.set(id, run).size > 300) seen.delete(seen.keys().next().value ?? '')
+  if (seen.set(id, { run, atMs }).size > 300) seen.delete(seen.keys().next().value ?? '')
   return run
 }
+
+export const forgetRun = (id: string): void => void seen.delete(id)
 
 /** A run's cluster is only known once a worker has loaded the run. */
 const isLoading = ({ open, status }: RunSnapshot): boolean => open && status?.run.hash === ''

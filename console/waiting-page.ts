@@ -25,27 +25,33 @@ export const runLinks = (runs: readonly RunSummary[]): Content =>
     ${runs.map((run) => html`<li><a href="${consolePage('', 'live', run.id)}">${withCluster(own({ quorateIncident: 'Alert', quorateFleet: 'Fleet' }, run.runbook) ?? run.runbook, run.cluster)}</a> <span class="${run.phase === 'waiting' ? 'bad state' : ''}">${listedState(run)}</span></li>`)}
   </ul>`
 
-async function readOpenRuns(visit: Visit) {
+async function readOpenRuns(visit: Visit, maxAgeMs: number) {
   const open = (await listOpenRuns(visit)).toReversed()
   // Without search attributes, the list does not show whether a run is waiting.
   const asking = open.filter(({ phase = 'waiting' }) => phase === 'waiting')
-  const read = await Promise.all(asking.slice(0, mostQuestions).map(({ id }) => readRun(visit, id)))
+  const read = await Promise.all(asking.slice(0, mostQuestions).map(({ id }) => readRun(visit, id, maxAgeMs)))
   return { open, read, unknown: asking.length - read.filter(({ status }) => status).length }
 }
 
-/** The reading in progress. It is the same for all users, so concurrent requests share it. */
-let reading: ReturnType<typeof readOpenRuns> | undefined
+/** The readings in progress, by `maxAgeMs`. They are the same for all users, so concurrent requests share them. */
+const readings = new Map<number, ReturnType<typeof readOpenRuns>>()
 
-async function readQuestions(visit: Visit) {
-  const found = await (reading ??= readOpenRuns(visit).finally(() => (reading = undefined)))
+async function readQuestions(visit: Visit, maxAgeMs = 0) {
+  const reading =
+    readings.get(maxAgeMs) ?? readOpenRuns(visit, maxAgeMs).finally(() => readings.delete(maxAgeMs))
+  readings.set(maxAgeMs, reading)
+  const found = await reading
   const mine = found.read.filter((run) => visit.may('look', chatTargetOf(run)) && isWaitingFor(visit, run))
   return { ...found, mine }
 }
 
+/** Every refresh of every page has the count. Temporal's list shows new and answered questions sooner than this. */
+const countedAgeMs = 10_000
+
 /** Renders the number of questions for this user. No page waits longer than a second for it. */
 export async function waitingCount(visit: Visit): Promise<Content> {
   const found = await Promise.race([
-    readQuestions(visit).catch(() => undefined),
+    readQuestions(visit, countedAgeMs).catch(() => undefined),
     sleep(1000, undefined, { ref: false }),
   ])
   const { mine = [], unknown = 1 } = found ?? {}
