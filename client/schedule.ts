@@ -177,7 +177,6 @@ export async function listSchedules(
         if (!scheduleId.startsWith(schedulePrefix) || taskQueue !== connection.taskQueue) continue
         if (only !== undefined && cluster !== only && clusters === undefined) continue
         const last = info.recentActions.at(-1)?.action.workflow.workflowId
-        const lastRun = last === undefined ? undefined : await summarizeRun(connection, last)
         const next = info.nextActionTimes[0]?.getTime()
         found.push({
           name: scheduleId.slice(schedulePrefix.length),
@@ -191,14 +190,27 @@ export async function listSchedules(
           ...(memo['byOwner'] === true && { byOwner: true }),
           ...(typeof everyMs === 'number' && { everyMs }),
           ...(Array.isArray(cron) && { cron: cron.map(String) }),
-          ...defined({ nextMs: next, lastRun: last, lastPhase: lastRun?.phase }),
-          ...(lastRun && { lastOutcome: stateWords(lastRun) || 'running' }),
+          ...defined({ nextMs: next, lastRun: last }),
         })
       }
-      return found.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+      const views: ScheduleView[] = []
+      for (let at = 0; at < found.length; at += describedAtOnce) {
+        const some = found.slice(at, at + describedAtOnce)
+        views.push(...(await Promise.all(some.map((view) => withLastOutcome(connection, view)))))
+      }
+      return views.toSorted((a, b) => (a.name < b.name ? -1 : 1))
     },
     only === undefined ? 60_000 : undefined,
   )
+}
+
+const describedAtOnce = 32
+
+async function withLastOutcome(connection: TemporalConnection, view: ScheduleView): Promise<ScheduleView> {
+  const run = view.lastRun === undefined ? undefined : await summarizeRun(connection, view.lastRun)
+  return run
+    ? { ...view, ...defined({ lastPhase: run.phase }), lastOutcome: stateWords(run) || 'running' }
+    : view
 }
 
 /** Deletes a schedule. Its active runs continue. Throws `Rejected` when there is no such schedule. */

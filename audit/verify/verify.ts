@@ -18,6 +18,8 @@ export interface VerifyOptions {
   readonly isInstalled?: (fingerprint: string) => boolean
   /** Copies of checkpoints stored outside the audit log. */
   readonly anchors?: readonly Anchor[]
+  /** Receives the number of runs that have a checkpoint, and returns a function to call after each. */
+  readonly progress?: (runs: number) => () => void
 }
 
 /**
@@ -66,7 +68,11 @@ async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promis
         message: incompleteText(found.incomplete),
       })
   }
-  for (const [run, checkpoints] of byRun) await check(run, checkpoints)
+  const count = options.progress?.(byRun.size)
+  for (const [run, checkpoints] of byRun) {
+    await check(run, checkpoints)
+    count?.()
+  }
   for await (const run of record.keys()) if (!byRun.has(run)) await check(run, [])
   for (const [digest, valid] of blobs)
     if (!valid) wrong.push({ message: `The blob ${digest} does not match its digest.` })

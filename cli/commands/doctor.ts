@@ -25,6 +25,7 @@ Exits with code 4 if Temporal or a worker is unavailable, and with code 1 for an
       environment: workerEnvironment(environment, flags.text('inventory')),
       hosts: flags.texts('host'),
       sender: flags.on('notify') ? currentUser(environment) : undefined,
+      say: terminal.err,
     })
     const code = codeOf(findings, flags.on('strict'))
     if (flags.on('json')) terminal.out(JSON.stringify({ findings, code }, null, 2))

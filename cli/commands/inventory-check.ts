@@ -1,6 +1,7 @@
 import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { actionDirectories } from '../action-specs.ts'
+import { checkAll } from '../check-all.ts'
 import { type Command, unknownName, exitCodes } from '../command.ts'
 import { reportDoubts } from '../files/inventory-doubts.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
@@ -48,14 +49,10 @@ there are differences, and with code 2 if the file is invalid. Checks that could
       ...(!clusters.every(checkOf) && { kinds: await loadKinds(environment) }),
     })
     return closeAfter(actionEnvironment, async () => {
-      let done = 0
-      const check = async (name: string) => {
-        const found = await (checkOf(name) ?? checkOwnKind)(actionEnvironment, name)
-        if (++done % 50 === 0) terminal.err(`Checked ${done} of ${clusters.length} clusters.`)
-        return found
-      }
-      if (clusters.length > 10) terminal.err(`Checking ${clusters.length} clusters …`)
-      const checked = await withRedaction(() => Promise.all(clusters.map(check)))
+      const check = (name: string) => (checkOf(name) ?? checkOwnKind)(actionEnvironment, name)
+      const checked = await withRedaction(() =>
+        checkAll(clusters, { noun: 'clusters', say: terminal.err }, check),
+      )
       const differences = checked.flatMap((one) => one.differences)
       const routes = checked.flatMap((one) => one.routes ?? [])
       const unknown = checked.flatMap((one) => one.unknown)

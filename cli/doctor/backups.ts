@@ -1,10 +1,10 @@
 import { ActionError, attempt } from '../../activities/common/failure.ts'
-import { collect, inOrder } from '../../activities/common/in-order.ts'
 import { withinTime } from '../../activities/common/within-time.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createEnvironment, pluginOf } from '../../activities/environment.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
+import { checkAll } from '../check-all.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 import { furtherProblems } from '../../views/backup-verdict.ts'
 
@@ -16,6 +16,7 @@ const limitMs = 30_000
 export function checkBackups(
   inventory: Inventory,
   stateDirectory: string,
+  say: (line: string) => void,
 ): Promise<readonly DoctorFinding[]> {
   const environment = createEnvironment({
     loadInventory: async () => inventory,
@@ -40,6 +41,6 @@ export function checkBackups(
     ]
   }
   return closeAfter(environment, async () =>
-    (await collect(inOrder(Object.values(inventory.clusters), 8, check))).flat(),
+    (await checkAll(Object.values(inventory.clusters), { noun: 'clusters', say }, check)).flat(),
   )
 }

@@ -48,6 +48,8 @@ export interface Examination {
   readonly hosts: readonly string[]
   /** The user who requested test notifications. If set, a test notification is sent to each channel. */
   readonly sender: string | undefined
+  /** Receives the progress of a large inventory. */
+  readonly say: (line: string) => void
 }
 
 const settings = findingsOf('settings')
@@ -135,10 +137,10 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       withServers(),
       add('keys', () => checkKeys(environment, inventory, channels ?? {})),
       channels && add('notices', () => checkNotifications(channels, asked.sender)),
-      inventory && hosts && add('hosts', () => checkHosts(inventory, hosts)),
+      inventory && hosts && add('hosts', () => checkHosts(inventory, hosts, asked.say)),
       inventory &&
         asked.hosts.length === 0 &&
-        add('backups', () => checkBackups(inventory, configuration.stateDirectory)),
+        add('backups', () => checkBackups(inventory, configuration.stateDirectory, asked.say)),
     ])
   }
   await add('services', () => checkServices(environment))

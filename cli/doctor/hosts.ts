@@ -2,31 +2,27 @@ import { createHosts, type Hosts } from '../../activities/host/ssh/hosts.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
+import { checkAll } from '../check-all.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 import { endpointsOf } from '../../dsl/inventory/sections.ts'
 
 const { ok, problem, warning } = findingsOf('hosts')
 
-const atOnce = 8
-
 /** Logs in to each host and checks, with a job's privileges, that the work directory is writable. Changes nothing. */
 export async function checkHosts(
   inventory: Inventory,
   names: readonly string[],
+  say: (line: string) => void,
 ): Promise<readonly DoctorFinding[]> {
   const hosts = createHosts(inventory)
-  const found = new Map<string, DoctorFinding | undefined>()
   const isManaged = new Set(
     Object.values(inventory.clusters).flatMap((cluster) =>
       Object.entries(endpointsOf(cluster)).flatMap(([host, { needsRoot }]) => (needsRoot ? host : [])),
     ),
   )
-  const left = names.values()
-  const work = async (): Promise<void> => {
-    for (const name of left) found.set(name, await checkHost(hosts, name, isManaged.has(name)))
-  }
-  await closeAfter(hosts, () => Promise.all(Array.from({ length: atOnce }, work)))
-  const problems = names.flatMap((name) => found.get(name) ?? [])
+  const check = (name: string) => checkHost(hosts, name, isManaged.has(name))
+  const found = await closeAfter(hosts, () => checkAll(names, { noun: 'hosts', say }, check))
+  const problems = found.filter((finding) => finding !== undefined)
   const well = names.length - problems.length
   const summary = ok(`Hosts with working login and a writable work directory: ${well} of ${names.length}.`)
   return well > 0 || names.length === 0 ? [summary, ...problems] : problems

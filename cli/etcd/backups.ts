@@ -46,6 +46,7 @@ if a destination is unreachable or a backup is broken.`,
       chosen,
       flags.on('verify'),
       workerState(file, environment),
+      terminal.err,
     )
     return (await import('./view-backups.ts')).printBackups(clusters, invocation)
   },

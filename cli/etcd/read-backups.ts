@@ -1,4 +1,3 @@
-import { collect, inOrder } from '../../activities/common/in-order.ts'
 import { clusterNamed } from '../../activities/common/look-up.ts'
 import { withRedaction } from '../../activities/common/redact/leaving.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
@@ -17,6 +16,7 @@ import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { hostsOf } from '../../activities/etcd/access/client/pool.ts'
 import { stoppedLocation } from '../../activities/etcd/backup/snapshots/destinations.ts'
 import { findBackups, knownDefect } from '../../activities/etcd/backup/snapshots/store.ts'
+import { checkAll } from '../check-all.ts'
 
 /** Queries the clusters' backup destinations from this machine. */
 export async function readBackups(
@@ -24,6 +24,7 @@ export async function readBackups(
   names: readonly string[],
   verify: boolean,
   stateDirectory?: string,
+  say: (line: string) => void = () => undefined,
 ) {
   const environment = createEnvironment({
     loadInventory: async () => inventory,
@@ -34,7 +35,9 @@ export async function readBackups(
   try {
     const context = await createBackupContext(environment, inventory, stop.signal)
     const read = (name: string) => readCluster({ context, cluster: clusterNamed(inventory, name) }, verify)
-    return await withRedaction(() => collect(inOrder(names, 8, read)))
+    // A verification is slow because it reads, not because it waits.
+    const pace = verify && { slots: 8, patienceMs: Infinity }
+    return await withRedaction(() => checkAll(names, { noun: 'clusters', say, ...pace }, read))
   } finally {
     stop.abort()
     await environment.close()

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Archive } from '../../../audit/record/archive.ts'
+import { type Archive, inSnapshot } from '../../../audit/record/archive.ts'
 import { readableEvents } from '../../../audit/record/readable.ts'
 import type { Checkpoint, VerificationFinding } from '../../../audit/record/store.ts'
 import { type Command, UsageError, exitCodes } from '../../command.ts'
@@ -40,8 +40,8 @@ Each line of a run that was tampered with has "modified": true. Tampering is als
         isKeyReported ||= hasUnknownKey
         if (reportChecked(invocation, trust, { ...checked, hasUnknownKey }) !== exitCodes.done) changed = true
       }
-      for (;;) {
-        for await (const row of store.checkpointRows(undefined, last)) {
+      const printNew = async (view: Archive): Promise<void> => {
+        for await (const row of view.checkpointRows(undefined, last)) {
           last = Number(row['n'])
           const { checkpoint, hash } = readNext(row) ?? {}
           const findings = wrong.splice(0).filter(({ checkpoint: n = Infinity }) => n > after)
@@ -56,15 +56,18 @@ Each line of a run that was tampered with has "modified": true. Tampering is als
           const from = covered.get(run) ?? 0
           covered.set(run, Math.max(from, seq))
           if (n <= after) continue
-          const checked = checkedOf(workflow, await verifyRun(store, run, trust))
+          const checked = checkedOf(workflow, await verifyRun(view, run, trust))
           tell(checked)
           const isModified = checked.wrong.length > 0 || findings.some((one) => one.run === run)
           const flag = isModified ? ',"modified":true' : ''
-          for await (const line of eventLines(store, checkpoint, from, flag)) terminal.out(line)
+          for await (const line of eventLines(view, checkpoint, from, flag)) terminal.out(line)
           terminal.out(
             `{"checkpoint":${String(row['text'])},"hash":"${hash}","signature":${JSON.stringify(row['signature'])}${flag}}`,
           )
         }
+      }
+      for (;;) {
+        await inSnapshot(store, printNew)
         if (!flags.on('follow')) return changed ? exitCodes.failed : exitCodes.done
         await sleep(FOLLOW_MS)
       }

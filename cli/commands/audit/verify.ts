@@ -6,6 +6,7 @@ import { orElse } from '../../../dsl/util/attempt.ts'
 import { type Command, type Invocation, UsageError, exitCodes } from '../../command.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { installedTrust, keyAdvice, type AuditTrust } from '../../trust.ts'
+import { countProgress } from '../../view/count-progress.ts'
 import { hanging, plainLine } from '../../view/terminal.ts'
 
 /** Flags for trusted keys and anchors (copies of checkpoints stored outside the audit log). */
@@ -34,9 +35,10 @@ detect that the newest runs were removed along with their seals. Exits with code
     const { openBundle } = await import('../../../audit/verify/bundle-read.ts')
     const [bundle] = positionals
     if (bundle !== undefined && !existsSync(bundle)) throw new UsageError(`File ${bundle} not found.`)
+    const progress = (runs: number) => countProgress(terminal.err, runs, 'runs', 1000)
     const found =
       bundle === undefined
-        ? await withRecord(invocation, (store) => verify(store, trust))
+        ? await withRecord(invocation, (store) => verify(store, { ...trust, progress }))
         : await verify(await openBundle(bundle), trust)
     // Anyone can recompute a hash chain that has no seal.
     const isUnsealed = found.ok && found.events > 0 && found.checkpoints === 0
