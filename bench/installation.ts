@@ -1,5 +1,5 @@
 // Times commands, console pages, API calls and chat commands on a small installation and on a large one:
-// `npm run bench:installation -- [commands] [console] [api] [chat]`. Prints a table; takes under ten minutes.
+// `npm run bench:installation -- [commands] [console] [api] [chat]`. Prints a table; takes about ten minutes.
 import { cpus } from 'node:os'
 import process from 'node:process'
 import { closeAfter } from '../dsl/util/attempt.ts'

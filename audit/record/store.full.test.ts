@@ -273,6 +273,12 @@ for (const { kind, newPlace, describe } of stores) {
       expect(page.next).toBeUndefined()
     })
 
+    test("finds a cluster's recent runs as it finds those of all clusters", async () => {
+      const expected = (await store.recentRuns(5)).filter(({ cluster }) => cluster === 'prod')
+      expect(expected).not.toEqual([])
+      expect(await store.recentRuns(5, 'prod')).toEqual(expected)
+    })
+
     test('tells the kinds of its runs, and the events with a name', async () => {
       expect(await store.runKinds()).toContainEqual({ runbook: 'etcd-backup', cluster: 'prod' })
       expect(await store.eventsNamed('r3', ['run.ended', 'run.admitted'])).toMatchObject([
