@@ -5,6 +5,7 @@ import { approve, failureOf, waitingOf } from '../hosts/decisions.ts'
 import { until } from '../support/until.ts'
 import { type Inputs, startRun, startWorld, type World } from '../support/world.ts'
 import { etcdctl } from '../support/wrong-data.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 /** etcd-recover uses copies that are neither a whole member nor a backup. etcd itself shows which keys came back. */
 
@@ -54,31 +55,39 @@ test('a cluster that started empty is replaced by the directory that someone mov
   expect(await keys()).toEqual(['first', 'second'])
 })
 
-test('a database without its log beats the backup, and the data that was given up is only listed', async () => {
-  await put('third')
-  await world.lab.run(host, 'etcd-stop')
-  rmSync(join(dataDir(), 'member/wal'), { recursive: true })
-  const recovering = await recover()
-  expect(await approve(recovering)).toMatch(/from the database h5:.*Not proposed: the directory .* gave up/s)
-  const { outputs, recovery } = await recovering.result()
-  expect([outputs['source'], recovery?.source?.kind]).toEqual([host, 'database'])
-  expect(await keys()).toEqual(['first', 'second', 'third'])
-})
+campaignTest(
+  'a database without its log beats the backup, and the data that was given up is only listed',
+  async () => {
+    await put('third')
+    await world.lab.run(host, 'etcd-stop')
+    rmSync(join(dataDir(), 'member/wal'), { recursive: true })
+    const recovering = await recover()
+    expect(await approve(recovering)).toMatch(
+      /from the database h5:.*Not proposed: the directory .* gave up/s,
+    )
+    const { outputs, recovery } = await recovering.result()
+    expect([outputs['source'], recovery?.source?.kind]).toEqual([host, 'database'])
+    expect(await keys()).toEqual(['first', 'second', 'third'])
+  },
+)
 
-test('if nothing else is left, data that was given up is still not restored unless it is named', async () => {
-  await world.lab.run(host, 'etcd-stop')
-  // Only the wrong data stays, which the first recovery moved aside.
-  const [, ...later] = readdirSync(dirname(dataDir()))
-    .flatMap((name) => /\.quorate-.*Z$/.exec(name)?.[0] ?? [])
-    .toSorted((a, b) => a.slice(-16).localeCompare(b.slice(-16)))
-  for (const suffix of ['', '.bak', ...later]) rmSync(`${dataDir()}${suffix}`, { recursive: true })
-  for (const name of readdirSync(world.directory, { recursive: true, encoding: 'utf8' }))
-    if (/edge-r\d+-\w+\.db$/.test(name)) rmSync(join(world.directory, name))
-  const { message } = await failureOf(await recover())
-  expect(message).toContain('only restored if you name them')
-  const [, directory = ''] = /-i '?directory=([^`' ]+)/.exec(message) ?? []
-  const recovering = await recover({ host, directory })
-  expect(await approve(recovering)).toContain('gave up this data')
-  await recovering.result()
-  expect(await keys()).toEqual(['wrong'])
-})
+campaignTest(
+  'if nothing else is left, data that was given up is still not restored unless it is named',
+  async () => {
+    await world.lab.run(host, 'etcd-stop')
+    // Only the wrong data stays, which the first recovery moved aside.
+    const [, ...later] = readdirSync(dirname(dataDir()))
+      .flatMap((name) => /\.quorate-.*Z$/.exec(name)?.[0] ?? [])
+      .toSorted((a, b) => a.slice(-16).localeCompare(b.slice(-16)))
+    for (const suffix of ['', '.bak', ...later]) rmSync(`${dataDir()}${suffix}`, { recursive: true })
+    for (const name of readdirSync(world.directory, { recursive: true, encoding: 'utf8' }))
+      if (/edge-r\d+-\w+\.db$/.test(name)) rmSync(join(world.directory, name))
+    const { message } = await failureOf(await recover())
+    expect(message).toContain('only restored if you name them')
+    const [, directory = ''] = /-i '?directory=([^`' ]+)/.exec(message) ?? []
+    const recovering = await recover({ host, directory })
+    expect(await approve(recovering)).toContain('gave up this data')
+    await recovering.result()
+    expect(await keys()).toEqual(['wrong'])
+  },
+)

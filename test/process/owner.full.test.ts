@@ -254,7 +254,7 @@ campaignTest('in the lab, only custom runbooks and commands need the owner', asy
   await world.worker.stop()
 })
 
-test('with QUORATE_TRUST=everyone anyone counts, and the worker and doctor say so', async () => {
+campaignTest('with QUORATE_TRUST=everyone anyone counts, and the worker and doctor say so', async () => {
   await world.worker.stop()
   await world.worker.start({ QUORATE_TRUST: 'everyone' })
   const run = await startRun(stranger, 'ask', { file: 'trusted' })

@@ -13,6 +13,7 @@ import {
   type World,
 } from '../support/world.ts'
 import { begun, decide, failureOf, waitingOf } from '../hosts/decisions.ts'
+import { campaignTest } from '../support/breadth.ts'
 
 /** A move fails after the member was stopped on its old host. */
 describe('a member does not start on its new host', () => {
@@ -59,31 +60,34 @@ describe('a member does not start on its new host', () => {
     expect(cluster).toMatchObject({ changesAfter: 0, after: { members } })
   })
 
-  test('if it has written there, the rollback is withdrawn, and a retry completes the move', async () => {
-    const { result, lost } = await whileWriting(world, async () => {
-      const run = await move()
-      await begun(run, 'allow')
-      // The member is running, but its status command reports that it is not.
-      const restore = replaceProgram('etcd-status', 'exit 3')
-      await waitingOf(run)
-      await decide(run, 'rollback')
-      await until(
-        'the rollback to be withdrawn',
-        async () => (await run.status()).view.waiting?.note !== undefined,
-      )
-      const waiting = await waitingOf(run)
-      expect(waiting.note).toMatch(
-        /rollback stopped before changing anything.*already written data on h4.*stale/s,
-      )
-      expect(waiting.failure.step).toBe('start')
-      restore()
-      await decide(run, 'retry', 'the status command is repaired')
-      return run.result()
-    })
-    expect(result.outputs).toMatchObject({ member: 'etcd-1', to: 'h4', agree: true })
-    expect(lost).toEqual([])
-    expect(await membersNow(world)).toHaveLength(3)
-  })
+  campaignTest(
+    'if it has written there, the rollback is withdrawn, and a retry completes the move',
+    async () => {
+      const { result, lost } = await whileWriting(world, async () => {
+        const run = await move()
+        await begun(run, 'allow')
+        // The member is running, but its status command reports that it is not.
+        const restore = replaceProgram('etcd-status', 'exit 3')
+        await waitingOf(run)
+        await decide(run, 'rollback')
+        await until(
+          'the rollback to be withdrawn',
+          async () => (await run.status()).view.waiting?.note !== undefined,
+        )
+        const waiting = await waitingOf(run)
+        expect(waiting.note).toMatch(
+          /rollback stopped before changing anything.*already written data on h4.*stale/s,
+        )
+        expect(waiting.failure.step).toBe('start')
+        restore()
+        await decide(run, 'retry', 'the status command is repaired')
+        return run.result()
+      })
+      expect(result.outputs).toMatchObject({ member: 'etcd-1', to: 'h4', agree: true })
+      expect(lost).toEqual([])
+      expect(await membersNow(world)).toHaveLength(3)
+    },
+  )
 
   const move = (): Promise<Started> =>
     world.start({ cluster: 'demo', member: 'etcd-1', to: 'h4', stable: '500ms' })

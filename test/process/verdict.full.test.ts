@@ -16,7 +16,7 @@ import fc from 'fast-check'
 import { parseSegmentName } from '../../activities/etcd/backup/continuous/piece.ts'
 import { readBackups } from '../../cli/etcd/read-backups.ts'
 import type { BackupVerdict } from '../../views/backup-verdict.ts'
-import { campaignTest, inCampaign, seed } from '../support/breadth.ts'
+import { campaignTest, seed } from '../support/breadth.ts'
 import { restored, startFollower } from '../support/changes.ts'
 import { allKeysOf, otherClient } from '../support/keys.ts'
 import type { Copy } from '../../activities/etcd/recovery/survey/copy.ts'
@@ -128,7 +128,7 @@ test("a listing is whole beside 20,000 of other clusters' files, and with 1,500 
   rmSync(vault, { recursive: true })
 })
 
-test('on real files with random faults, a restore delivers what the verdict promises', async () => {
+campaignTest('on real files with random faults, a restore delivers what the verdict promises', async () => {
   useNewDestinations(true)
   follower = startFollower(at)
   await follower.untilWhole()
@@ -141,7 +141,7 @@ test('on real files with random faults, a restore delivers what the verdict prom
   for (const vault of vaults) cpSync(vault, `${vault}.kept`, { recursive: true })
   for (const faults of fc.sample(fc.array(fault, { minLength: 2, maxLength: 4 }), {
     seed,
-    numRuns: inCampaign ? 20 : 3,
+    numRuns: 20,
   })) {
     for (const { pick, isLost, where } of faults)
       for (const vault of where.map((index) => vaults[index] ?? '')) {
@@ -282,20 +282,23 @@ campaignTest("times stay right while the worker's clock jumps", async () => {
   expect(await Promise.all(times.map(valueAt))).toEqual(['7200000', '-7200000', '0'])
 })
 
-test("times are refused while the worker's clock differs from the members', but nothing is lost", async () => {
-  useNewDestinations(true)
-  shiftClock(-7_200_000)
-  follower = startFollower(at)
-  await follower.untilWhole(realNow())
-  const time = await writeAndNote('skewed')
-  const { header } = await client.put('clock').value('last')
-  await follower.untilWhole(realNow() + 1000)
-  expect(inShort(await verdictNow())).toEqual(['yes', 'backup-clock-differs'])
-  await follower.stop()
-  jest.restoreAllMocks()
-  await expect(valueAt(time)).rejects.toThrow(/A clock was wrong/)
-  expect((await verdictNow()).restorable?.revision).toBe(Number(header.revision))
-})
+campaignTest(
+  "times are refused while the worker's clock differs from the members', but nothing is lost",
+  async () => {
+    useNewDestinations(true)
+    shiftClock(-7_200_000)
+    follower = startFollower(at)
+    await follower.untilWhole(realNow())
+    const time = await writeAndNote('skewed')
+    const { header } = await client.put('clock').value('last')
+    await follower.untilWhole(realNow() + 1000)
+    expect(inShort(await verdictNow())).toEqual(['yes', 'backup-clock-differs'])
+    await follower.stop()
+    jest.restoreAllMocks()
+    await expect(valueAt(time)).rejects.toThrow(/A clock was wrong/)
+    expect((await verdictNow()).restorable?.revision).toBe(Number(header.revision))
+  },
+)
 
 test('a recovery records the damage that it finds, and notices a newer backup that was out of reach', async () => {
   useNewDestinations(false)

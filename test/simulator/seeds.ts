@@ -1,7 +1,7 @@
 /** `npm run test:full` plays the seeds up to this one. */
 export const lastFixedSeed = 220
 
-/** Later seeds that found a defect. `npm test` plays them. */
+/** Later seeds that found a defect. `npm test` plays every fourth, and the campaign all. */
 export const seedsOfFixes = [
   281, 1014, 1158, 1462, 1736, 1851, 2007, 2167, 2174, 2330, 2592, 3019, 3424, 4332, 6277, 9414, 14446, 18253,
   19469, 19689, 24046, 26495, 9343, 10838, 11952, 13614, 13890, 15234, 23316, 24585, 25191, 26274, 36058,

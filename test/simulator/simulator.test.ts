@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import { pastDefects, seedsFrom, simulate } from './launch.mjs'
 import { seedsOfFixes } from './seeds.ts'
 import { firstSeedByHand } from './story/draw.ts'
+import { inCampaign } from '../support/breadth.ts'
 import { failuresOf } from './series.ts'
 
 test('30 stories with changes by hand break no rule', async () => {
@@ -9,7 +10,8 @@ test('30 stories with changes by hand break no rule', async () => {
 })
 
 test('the stories that found defects break no rule any more', async () => {
-  expect(failuresOf(await simulate({ seeds: seedsOfFixes }))).toBe('')
+  const seeds = seedsOfFixes.filter((_, at) => inCampaign || at % 4 === 0)
+  expect(failuresOf(await simulate({ seeds }))).toBe('')
 })
 
 test.each(pastDefects.filter(({ name }) => name === 'claims-old-data-is-kept'))(

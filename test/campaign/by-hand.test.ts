@@ -1,7 +1,6 @@
 import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { allocatePorts } from '../../lab/ports.ts'
-import { campaignTest } from '../support/breadth.ts'
 import { byHand } from '../support/by-hand.ts'
 import { endOf } from '../support/end-of-run.ts'
 import { followUntilHealthy, nextStep } from '../support/follow-advice.ts'
@@ -84,14 +83,14 @@ test('moved data, a configuration that points at the old copy, and a new name', 
   expect(hand.get('h3', 'DATA_DIR')).toBe(`${dataOf('h3')}-ssd`)
 })
 
-campaignTest('all configurations point at the old copies', async () => {
+test('all configurations point at the old copies', async () => {
   await copyElsewhere(...all)
   pointBack(...all)
   expect(await follow()).toEqual(['shell', 'shell', 'shell', 'etcd-update-inventory'])
   await expectAllWrites()
 })
 
-campaignTest('no run restarts or moves a member that runs on another directory', async () => {
+test('no run restarts or moves a member that runs on another directory', async () => {
   await copyElsewhere(...all)
   pointBack(...all)
   const before = inventoryText(world)
@@ -101,21 +100,18 @@ campaignTest('no run restarts or moves a member that runs on another directory',
   expect(await Promise.all(all.map(hand.missing))).toEqual([0, 0, 0])
 })
 
-campaignTest.each([false, true])(
-  'a stopped cluster starts on its newest data (pointed back: %s)',
-  async (isBack) => {
-    await copyElsewhere(...all)
-    await rename('h2', 'beta')
-    await hand.stop(...all)
-    if (isBack) pointBack(...all)
-    expect(await run('etcd-recover')).toMatch(/etcd-update-inventory/)
-    expect((await follow()).at(-1)).toBe('etcd-recover')
-    expect(hand.get('h2', 'NAME')).toBe('beta')
-    await expectAllWrites()
-  },
-)
+test.each([false, true])('a stopped cluster starts on its newest data (pointed back: %s)', async (isBack) => {
+  await copyElsewhere(...all)
+  await rename('h2', 'beta')
+  await hand.stop(...all)
+  if (isBack) pointBack(...all)
+  expect(await run('etcd-recover')).toMatch(/etcd-update-inventory/)
+  expect((await follow()).at(-1)).toBe('etcd-recover')
+  expect(hand.get('h2', 'NAME')).toBe('beta')
+  await expectAllWrites()
+})
 
-campaignTest('a configuration that names an old copy is the odd one out', async () => {
+test('a configuration that names an old copy is the odd one out', async () => {
   await hand.stop('h2')
   cpSync(dataOf('h2'), `${dataOf('h2')}-old`, { recursive: true })
   await hand.start('h2')
@@ -126,7 +122,7 @@ campaignTest('a configuration that names an old copy is the odd one out', async 
   expect(hand.get('h2', 'DATA_DIR')).toBe(dataOf('h2'))
 })
 
-campaignTest('members that were started on a new, empty directory get their data back', async () => {
+test('members that were started on a new, empty directory get their data back', async () => {
   await hand.stop(...all)
   for (const host of all) hand.set(host, 'DATA_DIR', `${dataOf(host)}.new`)
   await hand.start(...all)
@@ -139,7 +135,7 @@ campaignTest('members that were started on a new, empty directory get their data
 })
 
 // Source: etcd-io/etcd#8892.
-campaignTest('members that were started without their log files are rebuilt from a database', async () => {
+test('members that were started without their log files are rebuilt from a database', async () => {
   for (const n of Array(1200).keys()) await hand.through('h1', (client) => client.putAll([['a', `${n}`]]))
   await hand.stop(...all)
   for (const host of all) rmSync(`${dataOf(host)}/member/wal`, { recursive: true })
@@ -149,7 +145,7 @@ campaignTest('members that were started without their log files are rebuilt from
   await expectAllWrites()
 })
 
-campaignTest('a write-ahead log on its own disk', async () => {
+test('a write-ahead log on its own disk', async () => {
   await hand.stop('h2')
   mkdirSync(`${dataOf('h2')}-logs`)
   renameSync(`${dataOf('h2')}/member/wal`, `${dataOf('h2')}-logs/wal`)
@@ -159,7 +155,7 @@ campaignTest('a write-ahead log on its own disk', async () => {
   expect(await run('etcd-rolling-restart', { soak: '1s' })).toBe('done')
 })
 
-campaignTest('every client port, one peer port and one directory have changed', async () => {
+test('every client port, one peer port and one directory have changed', async () => {
   const peer = `http://127.0.0.1:${(await allocatePorts(1)).ports[0]}`
   await updatePeerUrl('h3', peer)
   await hand.stop(...all)
@@ -174,25 +170,22 @@ campaignTest('every client port, one peer port and one directory have changed', 
   await expectAllWrites()
 })
 
-campaignTest('a member list with a port that nobody has is the odd one out', async () => {
+test('a member list with a port that nobody has is the odd one out', async () => {
   const right = hand.get('h3', 'LISTEN_PEER_URLS')
   await updatePeerUrl('h3', `http://127.0.0.1:${(await allocatePorts(1)).ports[0]}`)
   expect((await nextStep(world)).text).toContain(`--peer-urls=${right}\``)
 })
 
-campaignTest.each(['PEER', 'CLIENT'])(
-  'a %s port that only the listener has is the odd one out',
-  async (side) => {
-    const right = hand.get('h3', `LISTEN_${side}_URLS`)
-    hand.set('h3', `LISTEN_${side}_URLS`, `http://127.0.0.1:${(await allocatePorts(1)).ports[0]}`)
-    await hand.stop('h3')
-    await world.lab.run('h3', 'etcd-start')
-    await eventually(async () => expect((await nextStep(world)).text).toContain(`expected at ${right}`))
-    expect(await run('etcd-rolling-restart')).toMatch(/Nothing was changed/)
-  },
-)
+test.each(['PEER', 'CLIENT'])('a %s port that only the listener has is the odd one out', async (side) => {
+  const right = hand.get('h3', `LISTEN_${side}_URLS`)
+  hand.set('h3', `LISTEN_${side}_URLS`, `http://127.0.0.1:${(await allocatePorts(1)).ports[0]}`)
+  await hand.stop('h3')
+  await world.lab.run('h3', 'etcd-start')
+  await eventually(async () => expect((await nextStep(world)).text).toContain(`expected at ${right}`))
+  expect(await run('etcd-rolling-restart')).toMatch(/Nothing was changed/)
+})
 
-campaignTest('a renamed member is stopped, and the inventory mixes up the two others', async () => {
+test('a renamed member is stopped, and the inventory mixes up the two others', async () => {
   await rename('h2', 'beta')
   await hand.stop('h2')
   const text = readFileSync(world.lab.inventory, 'utf8')

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { Report } from '../../audit/report/model.ts'
 import { recoveryInShort, recoveryLines } from '../../views/recovery.ts'
 import { approve, waitingOf } from '../hosts/decisions.ts'
-import { campaignTest } from '../support/breadth.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 import {
   lostRevisions,
@@ -47,7 +46,7 @@ async function expectClusterAsClientsSeeIt({ cluster, recovery }: Report): Promi
   expect(cluster?.before.members.filter(({ serves, healthy }) => serves || healthy)).toEqual([])
 }
 
-campaignTest('a recovery from a survivor, after one that was terminated while it asked', async () => {
+test('a recovery from a survivor, after one that was terminated while it asked', async () => {
   const ids: string[] = []
   let lostMs = 0
   const writer = await writingThroughout(world, async (writing) => {

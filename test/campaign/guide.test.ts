@@ -4,12 +4,11 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } fro
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
-import { until } from './support/until.ts'
-import { sampled } from './support/breadth.ts'
+import { until } from '../support/until.ts'
 
 /** Runs the guide's commands in order and compares their output with what the guide shows. */
 
-const root = resolve(__dirname, '..')
+const root = resolve(__dirname, '../..')
 const directory = mkdtempSync(join(tmpdir(), 'quorate-guide-'))
 const page = readFileSync(join(root, 'docs/tutorials/lab.md'), 'utf8').replaceAll(
   '/tmp/quorate-guide',
@@ -19,9 +18,6 @@ const blocks = Array.from(
   page.matchAll(/```sh\n(.*?)```\s*(?:```text\n(.*?)```)?/gs),
   ([, typed = '', shown = '']) => ({ typed, shown }),
 )
-
-/** CI follows the guide to the end of its first move, and the campaign follows all of it. */
-const untilFirstMove = blocks.findIndex(({ typed }) => typed.includes('run --plan')) + 1
 
 /** The commands in the guide that are expected to wait or fail. */
 const fails = /to=h[12]$|run (restart-member|etcd-clean-up)|^quorate (approve|watch)$/
@@ -56,7 +52,7 @@ test('the commands of the guide do what it says', async () => {
     env: { ...process.env, PATH: `${join(directory, 'bin')}:${process.env['PATH']}` },
   }
   let exports = ''
-  for (const { typed, shown } of sampled(blocks, untilFirstMove)) {
+  for (const { typed, shown } of blocks) {
     let printed = ''
     for (const line of typed
       .trim()

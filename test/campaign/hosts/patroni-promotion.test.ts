@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from '@jest/globals'
-import { until } from '../support/until.ts'
-import { approve } from './decisions.ts'
-import { expectPromoted, promoteSite } from './patroni-site.ts'
-import { insertingThroughout, type PatroniWorld, startPatroniWorld } from './patroni.ts'
-import { describeOnHosts } from './world.ts'
+import { until } from '../../support/until.ts'
+import { approve } from '../../hosts/decisions.ts'
+import { expectPromoted, promoteSite } from '../../hosts/patroni-site.ts'
+import { insertingThroughout, type PatroniWorld, startPatroniWorld } from '../../hosts/patroni.ts'
+import { describeOnHosts } from '../../hosts/world.ts'
 
 describeOnHosts('Patroni on the hosts of etcd, with TLS, and not in the inventory', () => {
   let world: PatroniWorld

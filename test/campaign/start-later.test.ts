@@ -6,7 +6,6 @@ import { parse } from 'yaml'
 import { listRuns } from '../../client/run.ts'
 import type { RunPhase } from '../../workflows/contract/ports.ts'
 import { failureMessage } from '../hosts/decisions.ts'
-import { campaignTest } from '../support/breadth.ts'
 import { quorate as inProcess } from '../support/command.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { until } from '../support/until.ts'
@@ -145,13 +144,13 @@ test('an edited runbook is shown, and needs a new approval', async () => {
   expect(textOf(trace)).toBe('two\n')
 })
 
-campaignTest('a library runbook gets the approval that the policy requires before it starts', async () => {
+test('a library runbook gets the approval that the policy requires before it starts', async () => {
   const run = await heldAtItsTime('etcd-rolling-restart')
   await quorate('ada', 'resume', run.id)
   await untilEnded(run)
 })
 
-campaignTest('the approval of someone who has lost the right no longer counts', async () => {
+test('the approval of someone who has lost the right no longer counts', async () => {
   const run = await heldAtItsTime('touch')
   writeFileSync(policyFile, withOperators('ada, linus'))
   await quorate('ada', 'resume', run.id)
@@ -160,7 +159,7 @@ campaignTest('the approval of someone who has lost the right no longer counts', 
   await run.handle.result()
 })
 
-campaignTest('neither does one whose key has been replaced, and a comment is no change', async () => {
+test('neither does one whose key has been replaced, and a comment is no change', async () => {
   const run = await heldAtItsTime('touch')
   const { key } = parse(starter).signers.grace
   writeFileSync(policyFile, starter.replace(key, `ed25519:${Buffer.alloc(32, 7).toString('base64')}`))
@@ -174,7 +173,7 @@ campaignTest('neither does one whose key has been replaced, and a comment is no 
   await run.handle.result()
 })
 
-campaignTest('a run ends if its requester has lost the right to start it', async () => {
+test('a run ends if its requester has lost the right to start it', async () => {
   const run = await heldAtItsTime('touch')
   writeFileSync(policyFile, withOperators('grace, linus'))
   await quorate('grace', 'resume', run.id)
@@ -182,7 +181,7 @@ campaignTest('a run ends if its requester has lost the right to start it', async
   expect([textOf(trace), textOf(notices)]).toEqual(['', expect.stringContaining('cannot start')])
 })
 
-campaignTest('a run waits for the lock, and asks again if the cluster has changed', async () => {
+test('a run waits for the lock, and asks again if the cluster has changed', async () => {
   const run = await heldAtItsTime('touch')
   const other = await quorate('ada', 'run', 'touch', '-c', 'demo', '--detach', '--json')
   const holder = runWithId(world.connection, (JSON.parse(other.out) as { id: string }).id)
@@ -203,7 +202,7 @@ campaignTest('a run waits for the lock, and asks again if the cluster has change
   }
 })
 
-campaignTest('a data loss and a check of the result are asked when the run reaches them', async () => {
+test('a data loss and a check of the result are asked when the run reaches them', async () => {
   const loses = '{ name: lose it, approve: { message: Lose?, covers: { harm: data-loss } } }'
   write('touch', asks, says('one'), '{ name: look, approve: { message: Fine? } }', loses)
   const run = await schedule('touch', inSeconds(0))
@@ -213,7 +212,7 @@ campaignTest('a data loss and a check of the result are asked when the run reach
   expect(await question(run, 4)).toContain('Lose?')
 })
 
-campaignTest('an unsigned request from the Temporal UI is confirmed first, and keeps its time', async () => {
+test('an unsigned request from the Temporal UI is confirmed first, and keeps its time', async () => {
   const at = inSeconds(3600)
   const run = await startRun(world.connection, 'touch', { cluster: 'demo', '@run': { at } })
   expect(await question(run, 1)).toContain(`Scheduled for: ${at.slice(0, 19)}Z`)
@@ -222,7 +221,7 @@ campaignTest('an unsigned request from the Temporal UI is confirmed first, and k
   await untilPhase(run, 'scheduled')
 })
 
-campaignTest('freezes are judged at the time of the run, and again at its start', async () => {
+test('freezes are judged at the time of the run, and again at its start', async () => {
   const freeze = (period: string) =>
     writeFileSync(policyFile, `${starter}freezes: [{ name: sale, ${period}, zone: UTC }]\n`)
   const restart = ['run', 'etcd-rolling-restart', '-c', 'demo', '--at']
@@ -242,7 +241,7 @@ campaignTest('freezes are judged at the time of the run, and again at its start'
   expect(await failureMessage(run)).toContain('sale')
 })
 
-campaignTest('a run without a cluster keeps its hosts and inputs', async () => {
+test('a run without a cluster keeps its hosts and inputs', async () => {
   const inputs = '{ hosts: { type: hosts }, soak: { type: duration }, size: { type: bytes } }'
   const each = `{ forEach: inputs.hosts, as: one, steps: [${says('one').replace('h1', "'${{ one }}'")}] }`
   const text = `runbook: 1\nname: each\ntitle: each\ninputs: ${inputs}\nsteps: [${asks}, ${each}]\n`
@@ -255,7 +254,7 @@ campaignTest('a run without a cluster keeps its hosts and inputs', async () => {
   expect(textOf(trace)).toBe('one\none\none\n')
 })
 
-campaignTest('a hook that was added after the approval is a change', async () => {
+test('a hook that was added after the approval is a change', async () => {
   const run = await heldAtItsTime('etcd-rolling-restart')
   const inventory = readFileSync(world.lab.inventory, 'utf8')
   write('drain', says('drained'))
@@ -274,7 +273,7 @@ campaignTest('a hook that was added after the approval is a change', async () =>
   }
 })
 
-campaignTest('a run starts once a worker is back', async () => {
+test('a run starts once a worker is back', async () => {
   const at = inSeconds(10)
   const run = await schedule('touch', at)
   await approve(run, 1)
@@ -285,7 +284,7 @@ campaignTest('a run starts once a worker is back', async () => {
   expect(textOf(trace)).toBe('one\n')
 })
 
-campaignTest('what cannot start later is refused at once', async () => {
+test('what cannot start later is refused at once', async () => {
   const refusal = async (...words: readonly string[]) =>
     (await quorate('ada', 'run', ...words, '-c', 'demo')).out
   const at = ['--at', inSeconds(3600)]
@@ -296,7 +295,7 @@ campaignTest('what cannot start later is refused at once', async () => {
   expect(await refusal('touch', ...at)).toMatch(/was not scheduled.*never/)
 })
 
-campaignTest('a run that needs no approval is scheduled, and the command exits', async () => {
+test('a run that needs no approval is scheduled, and the command exits', async () => {
   const at = `${inSeconds(2 * 86_400).slice(0, 10)} 02:00 Asia/Tokyo`
   expect(await quorate('ada', 'run', 'etcd-backup', '-c', 'demo', '--at', at)).toEqual({
     code: 0,

@@ -1,6 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
 import { offerVersion } from '../support/binaries.ts'
-import { campaignTest } from '../support/breadth.ts'
 import { type ChangeSite, startChangeSite } from '../support/change-process.ts'
 import { hasHaproxy } from '../support/haproxy.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
@@ -39,19 +38,19 @@ describeHere('a client writes through HAProxy, with the files in examples/change
     ])
   })
 
-  campaignTest('without the hooks, requests reach every member that a restart stops', async () => {
+  test('without the hooks, requests reach every member that a restart stops', async () => {
     site.editInventory(({ clusters }) => void (clusters.demo.hooks = { beforeMember: [], afterMember: [] }))
     const seen = await witness('etcd-rolling-restart', { soak: '200ms', tryFirst: false })
     expect(new Set(seen.misdirected.map(({ server }) => server))).toEqual(new Set(all))
     expect(seen.failed).not.toEqual([])
   })
 
-  campaignTest('a member that has moved gets requests at its new address', async () => {
+  test('a member that has moved gets requests at its new address', async () => {
     const seen = await witness('etcd-migrate-node', { member: 'etcd-2', to: 'h4', stable: '200ms' })
     expect(seen).toMatchObject({ ...undisturbed, stopped: ['etcd-2'], bypassed: ['etcd-2'] })
   })
 
-  campaignTest('no request reaches a leader that is replaced, and the new member is added', async () => {
+  test('no request reaches a leader that is replaced, and the new member is added', async () => {
     const member = await leaderNow(site.world)
     const seen = await witness('etcd-replace-member', { member, to: 'h2', name: 'etcd-9', stable: '200ms' })
     expect(seen).toMatchObject({ ...undisturbed, stopped: [member], bypassed: [member] })
