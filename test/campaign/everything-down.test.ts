@@ -143,7 +143,7 @@ test('without Temporal, the workers, the backup host, one host and all data, the
   await expectTyped(inspect, 0, 'etcd-recover')
   await expectTyped(plan, 0, 'Ready to run.')
   await expectTyped(run, 3, `any writes after ${takenAt.slice(0, 10)} ${takenAt.slice(11, 19)} UTC`)
-  await expectTyped(approve, 0, 'notify: demo has no backup yet')
+  await expectTyped(approve, 0, 'Take a backup: quorate run etcd-backup -c demo')
   await expectTyped(again, 0, '')
   await expectTyped(report, 0, '')
 

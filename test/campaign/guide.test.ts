@@ -43,7 +43,7 @@ afterAll(async () => {
 })
 
 test('the commands of the guide do what it says', async () => {
-  expect(untilFirstMove).toBeGreaterThan(3)
+  expect(blocks.findIndex(({ typed }) => typed.includes('run --plan'))).toBeGreaterThan(2)
   mkdirSync(join(directory, 'bin'))
   symlinkSync(join(root, 'cli/bootstrap.mjs'), join(directory, 'bin/quorate'))
   cpSync(join(root, 'docs/guide'), join(directory, 'docs/guide'), { recursive: true })

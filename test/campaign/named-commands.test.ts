@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { commandsIn } from '../../dsl/program/named-command.ts'
-import { failureMessage } from '../hosts/decisions.ts'
+import type { FailureDetails } from '../../workflows/contract/run-api.ts'
+import { failureOf } from '../hosts/decisions.ts'
 import { untilLeaderless } from '../support/recovery.ts'
 import { startWorld, type World, startRun } from '../support/world.ts'
 
@@ -12,7 +13,9 @@ afterAll(() => world?.close())
 
 async function suggested(): Promise<readonly string[]> {
   const run = await startRun(world.connection, 'etcd-remove-member', { cluster: 'demo', member: 'etcd-3' })
-  return commandsIn(await failureMessage(run), 'demo').map(({ runbook }) => runbook)
+  // The whole message begins with the members that are down, and always names the diagnosis for them.
+  const [{ cause = '' }] = (await failureOf(run)).details as [FailureDetails]
+  return commandsIn(cause, 'demo').map(({ runbook }) => runbook)
 }
 
 test('a refusal points to the diagnosis only if its own command would be refused', async () => {

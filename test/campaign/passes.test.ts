@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { afterAll, expect, test } from '@jest/globals'
+import { afterAll, expect, jest, test } from '@jest/globals'
+import { Connection } from '../../activities/host/ssh/connection.ts'
 import { offerVersion } from '../support/binaries.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { countedRun, type Counting } from '../support/counted-run.ts'
@@ -60,14 +61,34 @@ const sent = (): number =>
  */
 const passes = Math.trunc
 
+/** Counts and skips the reads that fill the page cache before a hash, because they would hide all others. */
+function interceptCaching() {
+  let count = 0
+  // oxlint-disable-next-line typescript/unbound-method -- It is called with its connection below.
+  const { run } = Connection.prototype
+  const spy = jest.spyOn(Connection.prototype, 'run').mockImplementation(function (
+    this: Connection,
+    argv,
+    options,
+  ) {
+    if (!argv.includes('quorate-cache')) return run.call(this, argv, options)
+    count++
+    return run.call(this, ['true'], options)
+  })
+  return { count: () => count, end: () => spy.mockRestore() }
+}
+
 async function cost(runbook: string, inputs: Record<string, unknown>, counting?: Counting) {
   const before = { snapshots: sent(), reads: readOnHosts() }
   let down = 0
   const onOutage = (isDown: boolean) => void (down += isDown ? -readOnHosts() : readOnHosts())
-  const { end, hashes } = await countedRun(at.environment, runbook, inputs, { ...counting, onOutage })
+  const caching = interceptCaching()
+  const counted = countedRun(at.environment, runbook, inputs, { ...counting, onOutage })
+  const { end, hashes } = await counted.finally(caching.end)
   return {
     end,
     hashes,
+    cached: caching.count(),
     snapshots: sent() - before.snapshots,
     reads: passes(readOnHosts() - before.reads),
     down: passes(down),
@@ -87,6 +108,7 @@ test('a restart compares the members before it, and after each of them', async (
   await startLab('3.6')
   const restart = await cost('etcd-rolling-restart', { soak: '0s', tryFirst: false })
   expect(restart).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3, snapshots: 0, reads: 0 })
+  expect(restart.cached).toBeLessThanOrEqual(restart.hashes)
 })
 
 campaignTest('a backup compares the members, and hashes one of them at its revision', async () => {

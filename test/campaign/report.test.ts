@@ -72,7 +72,7 @@ test('a recovery from a survivor, after one that was terminated while it asked',
   expect(abandoned.recovery).toMatchObject({ now: expect.stringMatching(/^0 of 3 members healthy/) })
   expect(abandoned.recovery?.source ?? abandoned.recovery?.resumed.latestMs).toBeUndefined()
   expect(abandoned.recovery?.resumed.earliestMs).toBeLessThan(figures.longestGapAtMs + figures.longestGapMs)
-  expect(await printed('runs')).toMatch(new RegExp(`${ids[0]} +terminated`))
+  expect(await printed('runs')).toMatch(new RegExp(`${ids[0]} .*etcd-1.* down; terminated`))
   expect(await printed('show', ids[0] ?? '')).toMatch(/recover from a survivor +failed .* terminated/)
 
   expectOutage(report, figures)

@@ -16,7 +16,7 @@ import {
   textOf,
   type World,
 } from '../support/world.ts'
-import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
+import { approve, failureMessage, failureOf, waitingOf } from '../hosts/decisions.ts'
 
 const runOf = (world: World, runbook: string, inputs: object = {}): Promise<Started> =>
   startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
@@ -122,7 +122,10 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     const run = await runOf(world, 'etcd-restore-snapshot', { snapshotHost: snapshot.host, snapshotPath })
     expect((await waitingOf(run)).approval?.message).toContain('The snapshot has NO HASH')
     await run.handle.executeUpdate('reject', { args: [{ by: 'ada' }] })
-    expect(await failureMessage(run)).toMatch(/^Rolled back.*rejected by ada/)
+    // The message begins with the members that are down.
+    expect((await failureOf(run)).details).toMatchObject([
+      { cause: expect.stringMatching(/^Rolled back.*rejected by ada/) },
+    ])
   })
 
   test('sound, but the log of a member has a directory that the inventory does not name', async () => {

@@ -21,7 +21,7 @@ test('`quorate up --chat` has a bot that two people talk to, and its runs outlas
   const quorate = async (...words: string[]) => (await quorateProcess(words, environment)).out
   try {
     await up.start()
-    expect(await quorate('chatops', 'talk', 'status')).toMatch(/3 of 3 members healthy/)
+    expect(await quorate('chatops', 'talk', 'status')).toMatch(/demo is healthy: 3 members/)
     expect(await quorate('chatops', 'people')).toMatch(/ada.*\n.*grace/)
     const [id = ''] = (await quorate('run', 'ask-and-wait', '-c', 'demo', '--detach')).split('\n')
     await until('the question in the room', async () =>
