@@ -86,13 +86,17 @@ describeOnHosts('etcd-readdress', () => {
         return (await start(world, second, { certificates, addresses: long })).result()
       })
       const endpointsBefore = addressesIn(world, old).map((address) => `https://${address}:2379`)
+      const endpoints = addressesIn(world, second).map((address) => `https://[${address}]:2379`)
       expect(result.outputs).toEqual({
+        summary: `demo is serving at ${givenIn(world, second).join(', ')}.`,
+        highlights: ['patroni'],
         way: 'rolling',
         addresses: givenIn(world, second),
         endpointsBefore,
-        endpoints: addressesIn(world, second).map((address) => `https://[${address}]:2379`),
+        endpoints,
         connected: endpointsBefore.map((url) => expect.stringContaining(`${url}: `)),
         patroni: [],
+        todo: [expect.stringContaining(`the new endpoints: \`${endpoints.join(',')}\``)],
       })
       expect(lost).toEqual([])
       await leave(world, old, second)

@@ -41,7 +41,7 @@ describeOnKubeadm('the rehearsal of the page about Kubernetes', () => {
     const [outside = '', ...inside] = [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block)
     const { failed, out } = await type(outside.replaceAll('sudo ', ''), inside.join(''))
     expect(out).toMatch(
-      /etcd-replace-member.*acknowledgeUnreachable=h3.*replaced +h3.*fenced\s+h3.*Stopped the hosts lab/s,
+      /etcd-replace-member.*acknowledgeUnreachable=h3.*has replaced h3.*fenced on h3.*Stopped the hosts lab/s,
     )
     expect({ failed, real: readdirSync(real) }).toEqual({ failed: false, real: [] })
   })

@@ -84,6 +84,8 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
     // The restored cluster has a new ID. etcd-fence-returned identifies the host by the old ID in the inventory.
     const fencing = await world.start('etcd-fence-returned', { cluster: 'demo' })
     expect((await fencing.result()).outputs).toEqual({
+      summary: `etcd is stopped and fenced on ${dead1}.`,
+      highlights: ['written', 'rewritten', 'unchecked', 'away'],
       fenced: [dead1],
       away: [dead2],
       written: [],

@@ -45,7 +45,7 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
       }
       await untilLeaderless(world)
       const recovering = await run('etcd-recover', { stable: '1s' })
-      expect(await approve(recovering)).toMatch(/Recommended: start/)
+      expect(await approve(recovering)).toContain('Chosen: start.')
       expect((await recovering.result()).outputs).toMatchObject({ way: 'start', problems: [] })
     })
     expect(lost).toEqual([])
@@ -77,7 +77,15 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
     await world.lab.boot(back)
     await untilFenced(world, [back])
     const { outputs } = await (await run('etcd-fence-returned')).result()
-    expect(outputs).toEqual({ fenced: [back], away: [away], written: [], rewritten: [], unchecked: [] })
+    expect(outputs).toEqual({
+      summary: `etcd is stopped and fenced on ${back}.`,
+      highlights: ['written', 'rewritten', 'unchecked', 'away'],
+      fenced: [back],
+      away: [away],
+      written: [],
+      rewritten: [],
+      unchecked: [],
+    })
     expect(await sh(back, 'pidof etcd || echo none')).toBe('none')
     const writer = startApiWriter(world.lab, [back])
     await moreWrites(writer, 10)
