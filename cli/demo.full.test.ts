@@ -33,7 +33,7 @@ describe('quorate demo', () => {
 
   campaignTest('ended by Ctrl-C during the move it says so, and leaves no process', async () => {
     const { child, ended, stdout } = quorate(['demo'])
-    await until(() => stdout().includes('inspect every member'), 90_000).finally(() => child.kill('SIGINT'))
+    await until(() => stdout().includes('pre-copy the data'), 90_000).finally(() => child.kill('SIGINT'))
     expect(await ended).toMatchObject({ code: 130, stderr: expect.stringContaining('Interrupted.') })
     expect(processesOf(home)).toEqual([])
   })
@@ -102,6 +102,7 @@ describe('quorate up', () => {
         'to=h4',
         '-i',
         'stable=1s',
+        '--verbose',
       ])
       await until(() => move.stdout().includes('✔ inspect every member'))
       process.kill(Number(readFileSync(join(home, 'up', 'worker.pid'), 'utf8')), 'SIGKILL')

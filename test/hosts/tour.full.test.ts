@@ -148,9 +148,19 @@ describeOnHosts('a cluster on real hosts', () => {
       }
       expect(await advice()).toMatch(`${dead} is still unreachable, and demo continued without it`)
       await world.lab.boot(dead)
-      expect(await advice()).toMatch(new RegExp(`${dead} is back.*Fence it with etcd-fence-returned`))
+      expect(await advice()).toMatch(
+        new RegExp(`${dead} is back.*Fence it and move its data aside with etcd-fence-returned`),
+      )
       const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()
-      expect(outputs).toEqual({ fenced: [dead], away: [], written: [], rewritten: [], unchecked: [] })
+      expect(outputs).toEqual({
+        summary: `etcd is stopped and fenced on ${dead}.`,
+        highlights: ['written', 'rewritten', 'unchecked', 'away'],
+        fenced: [dead],
+        away: [],
+        written: [],
+        rewritten: [],
+        unchecked: [],
+      })
       expect((await world.lab.run(dead, ['systemctl', 'start', 'etcd.service'])).code).not.toBe(0)
       expect(await advice()).not.toMatch(dead)
       await untilSound(world, names)

@@ -123,7 +123,7 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
       const present = new Set(await client.getAll().prefix('writer/').keys())
       expect([...writer.acknowledged().keys()].slice(0, sure).filter((key) => !present.has(key))).toEqual([])
       expect(present.size).toBeGreaterThan(0)
-      const report = await quorateProcess(['show', recovering.id], world.environment)
+      const report = await quorateProcess(['show', recovering.id, '--verbose'], world.environment)
       expect(report.out.replace(/\s+/g, ' ')).toContain(
         'With the continuous backup, the data is complete up to',
       )
