@@ -23,6 +23,11 @@ tests:
       waits: [{ at: consent, message: the data on host-2 }]
       changes: [timeline.begin: { hosts: [host-1], givenUp: [host-2/a2] }, etcd.backup]
 
+  - name: a failed backup is not claimed
+    given: { etcd.backup: { fails: The disk is full. } }
+    decide: [approve]
+    expect: { end: done, outputs: { summary: { contains: has no backup yet } } }
+
   - name: a rejection records nothing
     decide: [reject]
     expect: { end: failed, changes: [] }

@@ -52,8 +52,8 @@ steps:
 
 outputs:
   summary: >-
-    ${{ inputs.cluster }} goes on with the data that it serves now, which is backed up in `${{ steps.saved.host }}:${{
-    steps.saved.path }}`.
+    ${{ inputs.cluster }} goes on with the data that it serves now, which ${{ steps.saved.path == "" ?
+    "has no backup yet" : "is backed up in `" + steps.saved.host + ":" + steps.saved.path + "`" }}.
   timeline: ${{ steps.begun.timeline }}
   backup: ${{ steps.saved.path }}
   backupHost: ${{ steps.saved.host }}

@@ -135,7 +135,7 @@ steps:
 
 outputs:
   summary: >-
-    ${{ inputs.name }} on ${{ inputs.to }} is a voting member of ${{ inputs.cluster }}. It has ${{
+    ${{ inputs.name }} on ${{ inputs.to }} is a voting member of ${{ inputs.cluster }}, which has ${{
     countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
   member: ${{ inputs.name }}
   id: ${{ steps.add.id }}

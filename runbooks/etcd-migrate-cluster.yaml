@@ -90,7 +90,7 @@ steps:
 
 outputs:
   summary: >-
-    Moved ${{ steps.plan.steps.map(s, s.member + " to " + s.host).join(", ") }}. It has ${{
+    Moved ${{ steps.plan.steps.map(s, s.member + " to " + s.host).join(", ") }}. The cluster has ${{
     countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
   highlights: [patroni]
   plan: ${{ steps.plan.text }}

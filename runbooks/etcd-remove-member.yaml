@@ -188,7 +188,7 @@ steps:
 
 outputs:
   summary: >-
-    ${{ inputs.member }} is no longer a member of ${{ inputs.cluster }}. It has ${{ countOf(steps.after.voters,
+    ${{ inputs.member }} is no longer a member of ${{ inputs.cluster }}, which has ${{ countOf(steps.after.voters,
     "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
   highlights: [alarm, patroni]
   member: ${{ inputs.member }}

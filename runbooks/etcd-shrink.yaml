@@ -116,7 +116,7 @@ steps:
 
 outputs:
   summary: >-
-    Removed ${{ steps.plan.steps.map(s, s.member).join(", ") }} from ${{ inputs.cluster }}. It has ${{
+    Removed ${{ steps.plan.steps.map(s, s.member).join(", ") }} from ${{ inputs.cluster }}, which has ${{
     countOf(steps.after.voters, "voting member") }} and tolerates ${{ countOf(steps.after.margin, "failure") }}.
   highlights: [patroni]
   plan: ${{ steps.plan.text }}

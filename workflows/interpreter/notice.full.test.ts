@@ -15,7 +15,7 @@ describe('over ports', () => {
     expect(end.kind).toBe('done')
     expect(world.called).toEqual(['a'])
     const shown = world.views.at(-1)?.steps[0]
-    return { world, shown: `${shown?.status}: ${shown?.note}` }
+    return { world, role: shown?.role, shown: `${shown?.status}: ${shown?.note}` }
   }
 
   test('… stands for values that cannot be evaluated', async () => {
@@ -42,7 +42,9 @@ describe('over ports', () => {
   })
 
   test('without channels, the notice is only shown in the run', async () => {
-    const { shown } = await play(undefined, { told: { told: [], failed: [] } })
+    const { shown, role } = await play(undefined, { told: { told: [], failed: [] } })
+    // The short view of a run hides finished checks.
+    expect(role).toBeUndefined()
     expect(shown).toBe('done: shown here only: no channel is configured')
   })
 })

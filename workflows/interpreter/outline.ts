@@ -187,6 +187,8 @@ export class Outline {
 function roleOf(step: Step, actions: Program['actions']): StepView['role'] {
   if (step.kind === 'uses') return actions[step.uses]?.effect === 'read' ? 'check' : undefined
   if (['approve', 'ask', 'manual'].includes(step.kind)) return undefined
+  // Its title is then its message, which may have no other way to reach anybody.
+  if (step.kind === 'notify' && step.name === undefined) return undefined
   if (step.kind === 'set' || step.kind === 'end') return 'flow'
   if (!('steps' in step)) return 'check'
   // Step IDs cannot contain a dash, so only the compiler generates this key.
