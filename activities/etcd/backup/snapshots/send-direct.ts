@@ -6,7 +6,7 @@ import { jobKey } from '../../../engine/action/job-key.ts'
 import { copyAndCompare } from '../../../host/copy/copy.ts'
 import { revokeKeyFor } from '../../../host/copy/copy-key.ts'
 import { durableFunctions, plainName, removeArgv } from '../../../host/files/shell-functions.ts'
-import { digestOf } from '../../../host/inspect/digest.ts'
+import { readDigest } from '../../../host/files/file-digest.ts'
 import { type RemoteHost, whyFailed } from '../../../host/ssh/remote-host.ts'
 import type { FileOnHost, SentFile } from './send-file.ts'
 
@@ -30,7 +30,7 @@ export async function sendBetweenHosts(
   to: FileOnHost,
 ): Promise<boolean> {
   // A copy transfers whole directories, so the file gets one of its own at each end.
-  const [fromPath, toPath] = [transitFor(cluster, from), transitFor(cluster, to)]
+  const [fromPath, toPath] = [transitIn(dirname(from.path), cluster), transitIn(dirname(to.path), cluster)]
   const arrived = `${toPath}/${basename(from.path)}`
   const run = (host: RemoteHost, argv: readonly string[]) =>
     host.exec({ argv, privileged: true, repeatable: true, timeoutMs: 600_000 })
@@ -52,7 +52,7 @@ export async function sendBetweenHosts(
         onProgress: ({ doneBytes: done }) =>
           context.progress({ text: 'storing', done, total: file.sizeBytes, unit: 'bytes' }),
       },
-      async () => (await digestOf(to.host, arrived)) === file.sha256,
+      async () => (await readDigest(to.host, arrived)) === file.sha256,
     )
     const moved = await run(to.host, inShell('move', moveScript, arrived, to.path))
     if (moved.code === 0) return true
@@ -66,8 +66,8 @@ export async function sendBetweenHosts(
 }
 
 /** Only one run at a time works on a cluster, so a later backup replaces or removes what an interrupted one left. */
-const transitFor = (cluster: string, { path }: FileOnHost): string =>
-  `${dirname(path)}/.${plainName(cluster)}.transit`
+export const transitIn = (directory: string, cluster: string): string =>
+  `${directory}/.${plainName(cluster)}.transit`
 
 /** Arguments: directory, file. Nothing is flushed, because the link is of no use after a power failure. */
 const linkScript = 'umask 077; rm -rf -- "$1" && mkdir -- "$1" && ln -- "$2" "$1/"'

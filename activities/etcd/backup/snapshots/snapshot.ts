@@ -11,7 +11,9 @@ import { withinTime } from '../../../common/within-time.ts'
 import { ifAnswered } from '../../access/client/errors.ts'
 import { hashAt } from '../../access/client/hash-at.ts'
 import { findEtcdctlAccess } from './etcdctl-access.ts'
-import { ownDirectory } from './destinations.ts'
+import { defaultLocation, ownDirectory } from './destinations.ts'
+import { transitIn } from './send-direct.ts'
+import { revokeKeyFor } from '../../../host/copy/copy-key.ts'
 import { durableFunctions, evenFunctions, plainName } from '../../../host/files/shell-functions.ts'
 import { inShell, shellScript } from '../../../common/shell-script.ts'
 import { authStateIn, readAuthState } from '../../access/database/auth-state.ts'
@@ -185,14 +187,25 @@ export async function forgetLeftovers(context: ActionContext, cluster: Cluster, 
   await Promise.all(
     [...new Set(hosts)].map(async (name) => {
       const host = context.host(name)
+      const own = ownDirectory(host)
+      const transits = [...new Set([own, defaultLocation(cluster, host).directory])].map((directory) =>
+        transitIn(directory, cluster.name),
+      )
       const each = (verb: string) =>
-        inShell('leftovers', leftoversScript, ownDirectory(host), plainName(cluster.name), verb)
+        inShell('leftovers', leftoversScript, own, plainName(cluster.name), verb, ...transits)
       const removed = withinTime(
         { ms: 15_000, signal: context.signal },
         async (signal) => {
-          const found = host.exec({ argv: each('echo'), reads: true, privileged: true, timeoutMs: 15_000 })
-          if ((await found).stdout !== '')
-            await host.job(jobKey(context, 'leftovers'), { argv: each('remove_entry') }, { signal })
+          const { stdout } = await host.exec({
+            argv: each('echo'),
+            reads: true,
+            privileged: true,
+            timeoutMs: 15_000,
+          })
+          if (stdout === '') return
+          for (const transit of transits.filter((one) => stdout.includes(one)))
+            await revokeKeyFor(host, transit)
+          await host.job(jobKey(context, 'leftovers'), { argv: each('remove_entry') }, { signal })
         },
         () => new ActionError(`${name} did not remove leftover snapshots within 15 s.`),
       )
@@ -201,13 +214,19 @@ export async function forgetLeftovers(context: ActionContext, cluster: Cluster, 
   )
 }
 
-/** Arguments: directory, prefix, the command for each leftover. A step's tag is ten characters long. */
+/**
+ * Arguments: directory, prefix, the command for each leftover, the directories of interrupted transfers. A step's tag is
+ * ten characters long.
+ */
 const leftoversScript = String.raw`${durableFunctions}
-cd -- "$1" 2>/dev/null || exit 0
-for file in "$2"-??????????.unverified "$2"-??????????.unverified.part "$2"-??????????.received "$2"-r????????????-??????????.db; do
-  [ ! -f "$file" ] || [ -f "$file.json" ] || "$3" "$file"
+directory=$1 prefix=$2 verb=$3
+shift 3
+for transit; do [ ! -d "$transit" ] || "$verb" "$transit"; done
+cd -- "$directory" 2>/dev/null || exit 0
+tag=??????????
+for file in "$prefix"-$tag.unverified "$prefix"-$tag.unverified.part "$prefix"-$tag.received "$prefix"-r????????????-$tag.db; do
+  [ ! -f "$file" ] || [ -f "$file.json" ] || "$verb" "$file"
 done
-[ ! -d ".$2.transit" ] || "$3" ".$2.transit"
 `
 
 const script = shellScript('etcd/backup/snapshots/take-snapshot.sh')

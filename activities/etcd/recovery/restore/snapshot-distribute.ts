@@ -20,7 +20,7 @@ import { backupView } from '../../backup/snapshots/view.ts'
 import { allOf, yes } from '../../../common/answer.ts'
 import { ActionError, attempt } from '../../../common/failure.ts'
 import { hasRoom, measureSize } from '../../../host/inspect/room.ts'
-import { digestOf } from '../../../host/inspect/digest.ts'
+import { readDigest } from '../../../host/files/file-digest.ts'
 import { jobKey } from '../../../engine/action/job-key.ts'
 import { clusterNamed } from '../../../common/look-up.ts'
 import { waitForAll } from '../../../common/on-every-host.ts'
@@ -178,7 +178,7 @@ export async function sendToFirst(
   const first = context.host(target)
   const place = { host: first, path: `${receivedDirectory(first, context)}/${file}` }
   const sha256 = backup?.manifest.sha256
-  if (sha256 !== undefined && (await digestOf(first, place.path).catch(() => '')) === sha256)
+  if (sha256 !== undefined && (await readDigest(first, place.path).catch(() => '')) === sha256)
     return { first, isBare: false }
   const files = readableAt(context, cluster.name, host)
   const where = files.label(path)
@@ -225,7 +225,7 @@ export async function spread(
 ) {
   const { path, to, file, backup, bytesPerSecond } = distribution
   const directoryOn = (host: string) => directory(context.host(host), context)
-  const digestOn = (host: string) => digestOf(context.host(host), `${directoryOn(host)}/${file}`)
+  const digestOn = (host: string) => readDigest(context.host(host), `${directoryOn(host)}/${file}`)
   const others = to.filter((target) => target !== source.name)
   // A copy that matches the manifest shows that its source does too, so the source is read only if necessary.
   const expected = others.length > 0 ? backup?.manifest.sha256 : undefined
