@@ -146,7 +146,7 @@ test('an edited runbook is shown, and needs a new approval', async () => {
 
 test('a library runbook gets the approval that the policy requires before it starts', async () => {
   const run = await heldAtItsTime('etcd-rolling-restart')
-  await quorate('ada', 'resume', run.id)
+  expect(await quorate('ada', 'resume', run.id)).toMatchObject({ code: 0 })
   await untilEnded(run)
 })
 

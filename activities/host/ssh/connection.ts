@@ -60,6 +60,7 @@ function fitsShell(argv: readonly string[], options: SshRunOptions): options is 
  * frees a session only some time after its channel closes.
  */
 const sessions = 6
+const justHeardMs = 1000
 const refusedPauseMs = 50
 const refusedLimitMs = 5_000
 
@@ -80,6 +81,8 @@ export class Connection {
   /** The addresses and ports to which sshd refused to forward. */
   readonly #notForwarded = new Set<string>()
   #shell: Promise<LoginShell> | undefined
+  /** When a command in an open shell last finished. */
+  #heardMs = -Infinity
 
   constructor(host: Host, first: Login, logIn: () => Promise<Login>) {
     this.host = host
@@ -123,15 +126,17 @@ export class Connection {
       const shell = await this.#shells.take(rights)
       return shell && this.#finishInShell(shell, argv, options)
     }
+    // A shell accepts a command even if its host has just died, which leaves the outcome unknown. A session would fail.
+    if (performance.now() - this.#heardMs > justHeardMs) return undefined
     // A command whose output is followed can take hours, so its shell leaves the pool and counts as a session.
     const release = await this.#slots.take()
     try {
       const shell = await this.#shells.borrow(rights)
-      if (shell === undefined) return undefined
-      // Output that has been passed on must not be repeated.
+      if (shell === undefined || shell.isClosed) return undefined
       const ran = await this.#finishInShell(shell, argv, options)
-      if (ran === undefined) throw new ConnectionLost(this.#first.lastError, true)
-      return ran
+      // A session explains a login that ends before the shell starts. Otherwise the command may have run.
+      if (ran !== undefined || (shell.processGroup === undefined && this.open)) return ran
+      throw new ConnectionLost(this.#first.lastError, true)
     } finally {
       release()
     }
@@ -162,6 +167,7 @@ export class Connection {
       }
       const end = (exited: Exited | undefined): void => {
         cancel()
+        if (exited) this.#heardMs = performance.now()
         // A followed command that fails may have left processes in the shell's group, which a later timeout would kill.
         if (exited && !stopped && (exited.code === 0 || !onStdout)) this.#shells.keep(shell, rights)
         else shell.close()

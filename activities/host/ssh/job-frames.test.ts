@@ -15,6 +15,12 @@ function framesOf(chunks: readonly Buffer[]): readonly JobFrame[] {
   return frames
 }
 
+test('the line break that an open shell adds is not a frame', () => {
+  const seen: unknown[] = []
+  new JobFrames((frame) => seen.push(frame)).push(Buffer.from('none\n\n'))
+  expect(seen).toEqual([{ kind: 'none' }])
+})
+
 test('the chunks of the stream do not affect the frames', () => {
   const text = Buffer.from(
     'attached 2\nprocess 7 boot:1\nout 6 9\nä\ncodlost\nerr 3 0 last\na\nbcode 7\nout 0 0 last\nend\n',

@@ -19,7 +19,6 @@ export type JobFrame =
 /** Parses a stream into frames as it arrives. Throws `UnknownOutcomeError` for anything that is not a frame. */
 export class JobFrames {
   #rest = Buffer.alloc(0)
-  #hasEnded = false
   readonly #onFrame: (frame: JobFrame) => void
 
   constructor(onFrame: (frame: JobFrame) => void) {
@@ -28,7 +27,7 @@ export class JobFrames {
 
   push(chunk: Buffer): void {
     this.#rest = Buffer.concat([this.#rest, chunk])
-    while (!this.#hasEnded && this.#next());
+    while (this.#next());
   }
 
   #next(): boolean {
@@ -41,10 +40,8 @@ export class JobFrames {
     if (this.#rest.length < bodyAt + bytes) return false
     const body = this.#rest.subarray(bodyAt, bodyAt + bytes)
     this.#rest = this.#rest.subarray(bodyAt + bytes)
-    const frame = parseFrame(words, body)
-    // An open shell may add a line break.
-    this.#hasEnded = frame.kind === 'end'
-    this.#onFrame(frame)
+    // An open shell may add a line break after the last frame.
+    if (end > 0) this.#onFrame(parseFrame(words, body))
     return true
   }
 }

@@ -7,7 +7,7 @@ import { ActionError } from '../../common/failure.ts'
 export interface ConnectSettings {
   /** The timeout for the TCP connection, key exchange and authentication. With OpenSSH it excludes authentication. */
   readonly connectTimeoutMs: number
-  /** A shorter timeout for the TCP connection alone. OpenSSH does not have one. */
+  /** A shorter timeout for a direct TCP connection alone. OpenSSH does not have one. */
   readonly reachTimeoutMs?: number | undefined
   /** A dead connection is detected after about `keepaliveCount + 1` intervals. */
   readonly keepaliveIntervalMs: number
@@ -59,7 +59,7 @@ export class ChannelRefused extends Error {
 /** The host is reachable but accepts none of this machine's keys or algorithms. */
 export class LoginRefused extends ActionError {}
 
-/** The host has not accepted a TCP connection, and is not known to have refused it. */
+/** The host has neither accepted nor refused a direct TCP connection. */
 export class HostSilent extends ActionError {}
 
 /** The connection dropped. If `sent` is false, the host never received the command. */

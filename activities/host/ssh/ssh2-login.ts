@@ -47,10 +47,8 @@ async function tryLogin(host: Host, via: Connection | undefined, settings: Conne
   })
   const deadline = Date.now() + settings.connectTimeoutMs
   const remaining = () => ({ ...settings, connectTimeoutMs: Math.max(1, deadline - Date.now()) })
-  const open = ({ connectTimeoutMs, reachTimeoutMs = connectTimeoutMs }: ConnectSettings) => {
-    const ms = Math.min(connectTimeoutMs, reachTimeoutMs)
-    return via ? openThrough(host, via, ms) : openTcp(host, ms)
-  }
+  const open = (limits: ConnectSettings) =>
+    via ? openThrough(host, via, limits.connectTimeoutMs) : openTcp(host, limits)
   const [address, { port }] = [keyAddress(host), host.ssh]
   const hasKeys = knownKeyTypes(knownHosts, address, port).length > 0
   if (hasKeys || authoritiesFor(knownHosts, address, port).length === 0)
@@ -83,10 +81,17 @@ async function tryLogin(host: Host, via: Connection | undefined, settings: Conne
  */
 const certificates = new Map<string, Buffer>()
 
-function openTcp(host: Host, timeoutMs: number): Promise<Duplex> {
+function openTcp(host: Host, { connectTimeoutMs, reachTimeoutMs }: ConnectSettings): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({ host: host.address, port: host.ssh.port, noDelay: true, keepAlive: true })
-    const timer = setTimeout(() => socket.destroy(timedOut(timeoutMs)), timeoutMs)
+    const limitTo = (ms: number) => setTimeout(() => socket.destroy(timedOut(ms)), ms)
+    let timer = limitTo(connectTimeoutMs)
+    // The shorter timeout begins after the name has been resolved.
+    if (reachTimeoutMs !== undefined)
+      socket.once('connectionAttempt', () => {
+        clearTimeout(timer)
+        timer = limitTo(reachTimeoutMs)
+      })
     socket.once('error', (cause) => {
       clearTimeout(timer)
       const isSilent = ['', 'ETIMEDOUT', 'EHOSTUNREACH'].includes(errorCodeOf(cause))
@@ -105,7 +110,7 @@ const timedOut = (timeoutMs: number): Error => new Error(`no response within ${t
 async function openThrough(host: Host, via: Connection, timeoutMs: number): Promise<Duplex> {
   const result = await dialWithin(timeoutMs, (signal) => via.dial(host.address, host.ssh.port, signal))
   if ('stream' in result) return result.stream
-  throw new HostSilent(
+  throw new ActionError(
     `Host ${describeHost(host)} is unreachable through ${via.host.name}: ${result.why.replace(/\.$/, '')}. ` +
       `Check that ${via.host.name} can reach that address and allows TCP forwarding.`,
   )

@@ -5,7 +5,6 @@ import { sample, scenarios } from './scenarios.ts'
 /** The changing scripts that no scenario runs, by reason. */
 const exempt: Readonly<Record<string, readonly string[]>> = {
   'They only read.': [
-    'etcd/access/host/list-data-directories',
     'etcd/access/managers/log-events',
     'etcd/access/managers/sources-functions',
     'etcd/config/files/list-etcds',
