@@ -34,9 +34,9 @@ test.each([
   ['service.status', { host: 'h1' }, 4, 0],
   // The backup also queries each member's host for its timelines, and writes the first timeline to it.
   // For the second copy, it asks each host which machine it is, and sends the snapshot to a spare.
-  ['etcd.backup', {}, 22, 9],
-  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 20, 3],
-  ['service.restart', { host: 'h1' }, 9, 0],
+  ['etcd.backup', {}, 23, 9],
+  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 21, 3],
+  ['service.restart', { host: 'h1' }, 10, 0],
   ['service.stop', { host: 'h1' }, 17, 0],
   ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 30, 0],
   ['service.disable', { host: 'h1' }, 2, 0],
@@ -95,8 +95,8 @@ describe('a procedure has an exact number of activities, commands and flushes, i
     try {
       const inputs = { version: await offerVersion(older, '3.6'), soak: '0s', ask: false }
       expect(await counts('etcd-rolling-upgrade', inputs, older)).toEqual([
-        [31, 86, 259, 55],
-        [9, 48, 102, 9, 63],
+        [31, 80, 241, 29],
+        [9, 42, 87, 0, 63],
       ])
     } finally {
       await older.close()
@@ -105,8 +105,8 @@ describe('a procedure has an exact number of activities, commands and flushes, i
 
   campaignTest('restart', async () => {
     expect(await counts('etcd-rolling-restart', { soak: '0s', tryFirst: false })).toEqual([
-      [15, 16, 42, 3],
-      [3, 15, 30, 3, 18],
+      [15, 15, 38, 0],
+      [3, 14, 26, 0, 18],
     ])
   })
 
@@ -121,14 +121,14 @@ describe('a procedure has an exact number of activities, commands and flushes, i
   campaignTest('replacement', async () => {
     await demote('etcd-2')
     expect(await counts('etcd-replace-member', { member: 'etcd-2', to: 'h5', stable: '0s' })).toEqual([
-      [39, 69, 169, 20],
+      [39, 64, 160, 7],
       [1, 1, 4, 0, 0],
     ])
   })
 
   campaignTest.each([
-    ['survivor', [52, 116, 615, 53], [13, 25, 144, 17, 92]],
-    ['snapshot', [44, 97, 478, 48], [19, 33, 176, 20, 119]],
+    ['survivor', [52, 107, 592, 15], [13, 22, 129, 1, 92]],
+    ['snapshot', [44, 90, 458, 9], [19, 28, 159, 0, 119]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)
