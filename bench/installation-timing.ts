@@ -3,7 +3,7 @@ import process from 'node:process'
 
 interface Timing {
   readonly ms: number
-  /** Of this process and the commands that it runs, without the worker and Temporal. */
+  /** The CPU time of this process and its child commands. It excludes the worker and Temporal. */
   readonly cpuMs: number
 }
 
